@@ -20,15 +20,21 @@ use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::Span;
 use crate::sim::fault::NemesisKind;
 
+mod check;
 mod faults;
 mod file;
+pub(crate) mod http;
+mod load;
+pub(crate) mod templates;
 mod validation;
 mod values;
 
+pub(crate) use check::{Check, Demand};
 pub(crate) use file::{FILE_NAME, schema};
 pub(crate) use values::{Pattern, Scalar};
 
 use file::SystemFile;
+use templates::{RequestTemplate, TextTemplate};
 use values::Count;
 
 /// The name of the workload whose requests a system file has.
@@ -106,6 +112,8 @@ pub(crate) struct Role {
     pub(crate) upgrade: Option<String>,
     /// Number of nodes, or a range such as [1, 3] from which each seed draws. Their names are the role's with a number from 0.
     pub(crate) count: Option<Count>,
+    /// Further host names of the role's first node, such as "api.payments.test".
+    pub(crate) aliases: Vec<String>,
     /// The roles that are ready and set up before this one first starts.
     pub(crate) after: Vec<String>,
     /// Whether a supervisor starts the server again 1 s after it has exited.
@@ -122,6 +130,20 @@ pub(crate) struct Role {
 pub(crate) struct Clients {
     /// The shell command of each client. It reads one request on each line, and prints one response.
     pub(crate) run: Option<String>,
+    /// In place of `run`: the port to which the built-in client sends HTTP requests.
+    pub(crate) http: Option<u16>,
+    /// How often that client repeats a request that gets no response, or the status 5xx, 408 or 429. The default is 0.
+    pub(crate) retries: u32,
+    /// The headers of all its requests. Their values may have $ID and $KEY.
+    #[schemars(with = "BTreeMap<String, TextTemplate>")]
+    pub(crate) headers: IndexMap<String, TextTemplate>,
+    /// In place of `requests`: templates such as 'POST /orders {"key": "$ID"}', of which each request draws one.
+    send: Vec<RequestTemplate>,
+    /// Templates of the requests that are sent after the faults, until they succeed.
+    #[serde(rename = "final")]
+    pub(crate) final_requests: Vec<RequestTemplate>,
+    /// $KEY is a number from 1 to this one. The default is 5.
+    keys: Option<u64>,
     /// The role whose nodes get the requests. It can be left out if there is only one.
     talk_to: Option<String>,
     /// A command that gets a seed and a number, and prints that many requests as lines of JSON.
@@ -141,19 +163,6 @@ pub(crate) struct Clients {
     /// The words after `--` on the command line.
     #[serde(skip)]
     pub(crate) arguments: Vec<String>,
-}
-
-/// A command that reads the history, and may ask the servers.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Check {
-    /// The shell command. Any exit status but 0 fails the run.
-    pub(crate) run: String,
-    /// The role on each of whose nodes it runs. By default it runs once, like a client.
-    pub(crate) on: Option<String>,
-    /// Whether it must print the same on all these nodes.
-    #[serde(default)]
-    pub(crate) equal: bool,
 }
 
 /// A command that runs on one node while clients send requests.
@@ -220,6 +229,18 @@ pub(crate) struct RoleId(pub(crate) usize);
 impl Role {
     fn count(&self) -> Count {
         self.count.unwrap_or(Count::ONE)
+    }
+}
+
+impl Clients {
+    /// Returns whether there is a client program, the user's or the built-in one.
+    pub(crate) fn exist(&self) -> bool {
+        self.run.is_some() || self.http.is_some()
+    }
+
+    /// Returns whether the file has requests of its own, from templates or from a command.
+    pub(crate) fn has_load(&self) -> bool {
+        self.requests.is_some() || !self.send.is_empty()
     }
 }
 
@@ -361,7 +382,7 @@ impl Deployment {
         let client_key = if self.file.is_some() { "clients.run" } else { "--client" };
         commands.push((client_key.to_owned(), self.clients.run.as_ref()));
         commands.push(("clients.requests".to_owned(), self.clients.requests.as_ref()));
-        commands.extend(self.checks.iter().map(|(name, check)| (format!("checks.{name}"), Some(&check.run))));
+        commands.extend(self.checks.iter().map(|(name, check)| (format!("checks.{name}"), check.command())));
         commands
             .extend(self.actions.iter().map(|(name, action)| (format!("actions.{name}"), Some(&action.run))));
         commands.into_iter().filter_map(|(key, command)| Some((key, command?.as_str()))).collect()

@@ -41,7 +41,10 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
     let Some(sample) = sample_load(subject, saved) else { return Vec::new() };
     let obsolete = find_obsolete(subject, saved, &sample);
     let mut changes = Vec::new();
-    for (old, new) in find_renamed(&obsolete, saved, &sample) {
+    // The type of an HTTP request is only a label, so another one would not change what is sent.
+    let is_http = subject.system_file().is_some_and(|file| file.clients.http.is_some());
+    let renamed = if is_http { Vec::new() } else { find_renamed(&obsolete, saved, &sample) };
+    for (old, new) in renamed {
         let finals = saved.system.iter_mut().flat_map(|system| &mut system.final_requests);
         let requests = saved.operations.iter_mut().flatten().map(|operation| &mut operation.request);
         for request in requests.chain(finals).filter(|request| Shape::of(request) == old) {
@@ -68,7 +71,7 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
 
 /// Returns the scenario with the requests that the load prints today, or `None` if there is no such load.
 fn sample_load(subject: Subject, saved: &Scenario) -> Option<Scenario> {
-    if subject.system_file()?.clients.requests.is_none()
+    if !subject.system_file()?.clients.has_load()
         || saved.workload.name != REQUESTS
         || saved.operations.is_none()
     {

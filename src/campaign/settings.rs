@@ -136,7 +136,7 @@ impl NodeKind {
     }
 
     pub(super) fn has_client_programs(self) -> bool {
-        self.servers().is_some_and(|deployment| deployment.clients.run.is_some())
+        self.servers().is_some_and(|deployment| deployment.clients.exist())
     }
 }
 

@@ -229,6 +229,11 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     if let Some(args) = guard::parse_alone(&words) {
         return end_command(guard::guard(&args, out), out);
     }
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    if let Some(client) = crate::process::http_client::HttpClient::from_arguments(&words) {
+        let result = client.serve(out).map_err(|error| Failure::io("the HTTP client", &error));
+        return end_command(result.map(|()| 0), out);
+    }
     let words = system_file::add_default(words, command);
     let command =
         if help::is_short_form_requested(&words) { help::shorten_pages(command()) } else { command() };

@@ -132,7 +132,7 @@ pub(super) fn apply_variables(deployment: &mut Deployment, options: &[String]) {
 /// Returns whether a scenario lists its requests in place of the file's load, and says nothing about final ones. A saved scenario has roles.
 pub(super) fn omits_final_requests(document: &Document, deployment: &Deployment) -> bool {
     let has = |path| has_key(document, path);
-    deployment.clients.requests.is_some()
+    (deployment.clients.requests.is_some() || !deployment.clients.final_requests.is_empty())
         && has("operations")
         && !has("system.final_requests")
         && !has("system.roles")

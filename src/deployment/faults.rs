@@ -10,7 +10,7 @@ use crate::sim::fault::{Fault, FaultKind};
 
 impl Deployment {
     pub(super) fn has_client_links(&self) -> bool {
-        self.clients.run.is_some() && !self.has_clients_on_nodes()
+        self.clients.exist() && !self.has_clients_on_nodes()
     }
 
     /// Returns whether random faults can cut any link.

@@ -127,7 +127,7 @@ impl Converter<'_> {
     }
 
     fn convert(&mut self, value: &Spanned<DeValue<'_>>, path: &str) -> Result<String, ScenarioError> {
-        let is_variable = path.starts_with("env.") || path.starts_with("vary.");
+        let is_text = path.starts_with("env.") || path.starts_with("vary.") || path.ends_with(".prints");
         let json = match value.get_ref() {
             DeValue::Table(table) => return self.convert_table(table, path),
             DeValue::Array(items) => {
@@ -151,9 +151,9 @@ impl Converter<'_> {
                 .map(|number| number.to_string())
                 .map_err(|_| "this number is too large; write it in quotes"),
             DeValue::Float(written) => match written.as_str().parse::<f64>() {
-                // A variable is a text for its program, and the version 3.10 is not 3.1.
+                // Variables and output are texts, and the version 3.10 is not 3.1.
                 Ok(number)
-                    if is_variable
+                    if is_text
                         && number.is_finite()
                         && json!(number).to_string().as_str() != written.as_str() =>
                 {

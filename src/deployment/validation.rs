@@ -8,6 +8,8 @@ use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::scenario::document::ScenarioError;
 
+mod http;
+
 /// Maximum number of roles.
 const MAX_ROLES: usize = 20;
 /// Maximum length of the name of a role, in characters. It heads a lane of a diagram.
@@ -43,7 +45,9 @@ impl Deployment {
         require(matches!(self.processors, None | Some(1..=64)), "processors", "write a number from 1 to 64")?;
         self.validate_sizes()?;
         self.validate_roles()?;
+        self.validate_aliases()?;
         self.validate_clients()?;
+        self.validate_http()?;
         self.validate_variables()?;
         for (path, command) in self.list_commands() {
             require(!command.trim().is_empty(), &path, "the command is empty; write one, or remove the key")?;
@@ -98,6 +102,9 @@ impl Deployment {
         let tables = [
             ("real_paths", self.real_paths.len()),
             ("env", self.env.len()),
+            ("clients.send", self.clients.send.len()),
+            ("clients.final", self.clients.final_requests.len()),
+            ("clients.headers", self.clients.headers.len()),
             ("checks", self.checks.len()),
             ("actions", self.actions.len()),
             ("vary", self.vary.len()),
@@ -189,17 +196,52 @@ impl Deployment {
         )
     }
 
+    fn validate_aliases(&self) -> Validation {
+        let is_label = |label: &str| {
+            (1..=63).contains(&label.len())
+                && label.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c))
+        };
+        let mut taken = self.node_names();
+        taken.extend(self.roles.keys().cloned());
+        for (name, role) in &self.roles {
+            let path = format!("roles.{name}.aliases");
+            require(role.aliases.len() <= MAX_ENTRIES, &path, &format!("write at most {MAX_ENTRIES} names"))?;
+            for (index, alias) in role.aliases.iter().enumerate() {
+                let path = format!("{path}.{index}");
+                let domain = alias.rsplit('.').next().unwrap_or_default();
+                require(
+                    alias.len() <= 253
+                        && alias.split('.').all(is_label)
+                        && domain.starts_with(char::is_alphabetic),
+                    &path,
+                    "write a host name in small letters, such as \"api.payments.test\", and no address, scheme or port",
+                )?;
+                require(
+                    !taken.contains(alias) && domain != "localhost" && alias.parse::<NodeId>().is_err(),
+                    &path,
+                    "this name already leads to a node; choose another",
+                )?;
+                taken.push(alias.clone());
+            }
+        }
+        Ok(())
+    }
+
     fn validate_clients(&self) -> Validation {
         let Clients { run, talk_to, requests, workload, count, rate, .. } = &self.clients;
-        let has_requests = requests.is_some() || workload.is_some();
+        let has_requests = self.clients.has_load() || workload.is_some();
         require(
             !self.clients.must_recover
                 || (run.is_some() && !self.has_clients_on_nodes() && self.workload() != "command"),
             "clients.must_recover",
-            "this needs clients that send one request after the other to a server; remove the key",
+            "this needs clients of your own that send one request after the other to a server; remove the key",
         )?;
-        if run.is_none() {
-            require(!has_requests, "clients", "the key `run` is missing; write the command of a client")?;
+        if !self.clients.exist() {
+            require(
+                !has_requests && self.clients.final_requests.is_empty(),
+                "clients",
+                "the key `run` is missing; write the command of a client, or `http = PORT` for the built-in one",
+            )?;
             require(
                 self.roles.values().any(|role| role.run.is_some()),
                 "",
@@ -210,7 +252,7 @@ impl Deployment {
         require(
             has_requests,
             "clients",
-            "clients need requests; add `requests` with a command that prints them, or a `workload` such as \"lin-kv\"",
+            "clients need requests; add `send` with templates of HTTP requests, `requests` with a command that prints them, or a `workload` such as \"lin-kv\"",
         )?;
         require(
             requests.is_none() || workload.is_none(),

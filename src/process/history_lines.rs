@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use super::Body;
 use super::line::type_tag;
 use crate::base::time::Time;
+use crate::deployment::http::HttpError;
 use crate::workload::{Entry, Outcome, Phase, Reason};
 
 #[derive(Serialize)]
@@ -30,9 +31,17 @@ struct Line<'a> {
 pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
     let to_line = |(id, entry): (usize, &Entry<Body, Body>)| {
         let to_error = |reason: &Reason| match reason {
-            Reason::Rejected(error) => Some(Body::new(
-                json!({ "type": "error", "code": error.code.number(), "text": error.text }).to_string(),
-            )),
+            Reason::Rejected(error) => {
+                let mut response =
+                    json!({ "type": "error", "code": error.code.number(), "text": error.text });
+                if let Some(HttpError::Status { status, body, .. }) =
+                    HttpError::of(&entry.request.text, error)
+                {
+                    response["status"] = status.into();
+                    response["body"] = body.into();
+                }
+                Some(Body::new(response.to_string()))
+            }
             Reason::TimedOut | Reason::NoAnswer => None,
         };
         let (outcome, response) = match &entry.outcome {

@@ -20,6 +20,8 @@ pub(crate) mod forwarding;
 mod guard;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod history_lines;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub(crate) mod http_client;
 pub(crate) mod inspection;
 mod java;
 mod line;

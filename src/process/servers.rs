@@ -42,11 +42,13 @@ mod boot;
 mod checks;
 mod client_processes;
 mod clients;
+mod demands;
 mod exits;
 mod faults;
 mod host_shell;
 mod identity;
 mod log_patterns;
+mod once_in;
 mod outcomes;
 mod preparation;
 mod probes;
@@ -114,6 +116,8 @@ pub(super) struct Servers {
     recovery_deadline: Time,
     /// The time until which a final read is repeated.
     repeats_until: Time,
+    /// The node for which the latest final request of the user was meant.
+    final_node: Option<NodeId>,
     outcomes: Outcomes,
     checks: Checks,
     /// `None` until the probes begin.
@@ -173,6 +177,9 @@ impl Servers {
             (deployment.roles.len() > 1).then(|| deployment.role_name(deployment.served_role()));
         let mut checks = Checks::default();
         checks.waits_until = setup.storm_end + scenario.settle;
+        let load_arguments = scenario.system.as_ref().and_then(|system| system.load_arguments);
+        let listed_count = scenario.operations.as_ref().map_or(0, Vec::len) as u64;
+        checks.is_load_shrunk = load_arguments.is_some_and(|[_, count]| listed_count < count);
         Servers {
             run,
             machines,
@@ -200,6 +207,7 @@ impl Servers {
             requests_wait_until: Time::ZERO,
             recovery_deadline: setup.storm_end + scenario.settle + RECOVERY_TIME,
             repeats_until: Time::ZERO,
+            final_node: None,
             outcomes: Outcomes::default(),
             checks,
             probe_target: None,

@@ -68,6 +68,8 @@ rumormill_core::identifiers! {
         Unanswered = "requests get no answer",
         /// A check has failed beside a frozen client, and has passed without it.
         UnsteadyCheck = "check failed once",
+        /// A check had no write to look for, or only a part of its listing.
+        UndecidedCheck = "check cannot decide",
         /// Threads of a server stay busy. They may wait for a timer, which cannot expire meanwhile.
         Spins = "threads spin",
         /// A process of a system has died of a signal such as SIGSEGV.
@@ -148,6 +150,7 @@ impl ViolationKind {
             | Self::StuckClient
             | Self::Unanswered
             | Self::UnsteadyCheck
+            | Self::UndecidedCheck
             | Self::FatalSignal
             | Self::ForbiddenLine
             | Self::BadClient
@@ -194,6 +197,7 @@ pub(super) fn is_caused_by_node(problem: &Problem) -> bool {
                 | ViolationKind::Spins
                 | ViolationKind::Unanswered
                 | ViolationKind::UnsteadyCheck
+                | ViolationKind::UndecidedCheck
         )
     )
 }

@@ -1,4 +1,4 @@
-//! The workload `requests`: a command of the system file prints the requests, and its checks judge the responses.
+//! The workload `requests`: the system file has templates or a command for the requests, and its checks judge the responses.
 //!
 //! So this module draws no request, and knows what none of them means. It only demands that the final requests succeed,
 //! and some of the others.
@@ -14,19 +14,20 @@ use super::placeholder::Stub;
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::rounded::format_time;
-use crate::base::text::format_count;
+use crate::base::text::{format_count, printable, truncate_chars};
 use crate::base::time::Time;
 use crate::deployment::REQUESTS;
+use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_refusal, to_one_line};
 use crate::node::Interface;
 use crate::node::wire::JsonBody;
 use crate::workload::echo::Event;
 use crate::workload::load::Load;
 use crate::workload::{
-    Citation, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, RunContext, RunFigures,
-    Synopsis, Verdict, Workload,
+    Citation, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, Reason, RunContext,
+    RunFigures, Synopsis, Verdict, Workload,
 };
 
-/// Maximum length of a response in a diagram, in characters.
+/// Maximum length of a request or a response in a report, in characters.
 const MAX_TEXT_CHARS: usize = 160;
 
 /// Minimum number of failed requests that leave a run without a verdict. A fixed server may be right to refuse the few of a shrunk failure.
@@ -93,7 +94,14 @@ impl Workload for Requests {
         true
     }
 
+    fn describe_request(request: &AnyBody) -> Option<String> {
+        HttpRequest::from_json(&request.0.text).map(|request| shorten(&request))
+    }
+
     fn describe_response(response: &AnyBody) -> Option<String> {
+        if let Ok(response) = serde_json::from_str::<HttpResponse>(&response.0.text) {
+            return Some(shorten(&response));
+        }
         let text = describe_payload(response, MAX_TEXT_CHARS);
         let (tag, fields) = text.split_once(' ').unwrap_or((&text, "ok"));
         tag.ends_with("_ok").then(|| fields.to_owned())
@@ -116,7 +124,11 @@ impl Workload for Requests {
         let problem = failed.map(|entry| {
             let others =
                 if run_context.members.present_count() > 1 { ", and no other node served it" } else { "" };
-            let text = format!("after the faults, a final request to {} did not succeed{others}", entry.node);
+            let text = format!(
+                "after the faults, a final request to {} did not succeed{others}{}",
+                entry.node,
+                quote_http_error(entry)
+            );
             run_context.cite(Problem::new(ProblemKind::Silent, text), || Citation::of(entry.invoked))
         });
         let (mut judged, ok_count) =
@@ -133,9 +145,24 @@ impl Workload for Requests {
     }
 }
 
+fn shorten(text: &dyn fmt::Display) -> String {
+    printable(&truncate_chars(&to_one_line(&text.to_string()), MAX_TEXT_CHARS))
+}
+
+/// Returns a sentence with the error that an HTTP request has got, after a full stop, or "".
+fn quote_http_error(entry: &EntryOf<Requests>) -> String {
+    let json = &entry.request.0.text;
+    if let Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) = &entry.outcome
+        && let Some((request, error)) = HttpRequest::from_json(json).zip(HttpError::of(json, error))
+    {
+        return format!(". `{}` got {}", shorten(&request.kind), shorten(&error));
+    }
+    String::new()
+}
+
 /// Describes a load that has stopped succeeding for good, if several of its failures came before the first fault.
 ///
-/// After a success, a refusal may be right, as when a shop is sold out. So then only requests with an unknown outcome count,
+/// After a success, a refusal may be right, as when a shop is sold out. So then only other failures count,
 /// and only at nodes that have served: a follower may fail every request.
 fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) -> Option<String> {
     // The log of faults lacks the outages that deviations cause.
@@ -146,8 +173,12 @@ fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) 
     let last_success = load.iter().rposition(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     let successes = load.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     let servers = BTreeSet::from_iter(successes.map(|entry| entry.node));
-    let counts = |entry: &&&EntryOf<Requests>| match entry.outcome {
+    let counts = |entry: &&&EntryOf<Requests>| match &entry.outcome {
         _ if last_success.is_some() && !servers.contains(&entry.node) => false,
+        Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
+            entry.completed.at < first_fault
+                && (last_success.is_none() || !is_refusal(&entry.request.0.text, error))
+        }
         Outcome::Info(_) => entry.completed.at < first_fault,
         Outcome::Fail(_) => entry.completed.at < first_fault && last_success.is_none(),
         Outcome::Ok(_) | Outcome::Open => false,
@@ -156,8 +187,9 @@ fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) 
     (rest.iter().filter(counts).count() >= MIN_FAILED_REQUESTS).then(|| {
         let since = last_success.map(|_| format!(" from {} on", format_time(rest[0].invoked.at)));
         format!(
-            "every request of the load{} failed, also while there was no fault",
-            since.unwrap_or_default()
+            "every request of the load{} failed, also while there was no fault{}",
+            since.unwrap_or_default(),
+            quote_http_error(rest[0])
         )
     })
 }

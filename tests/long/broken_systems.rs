@@ -52,11 +52,13 @@ const BEHAVIOURS: &[(&str, Nature)] = &[
 
 const OWN_LOAD: &str = "requests = './system load'\n[checks]\nkept = './system check'";
 const LOAD_WITHOUT_FINAL_WRITE: &str = "requests = './system short-load'\n[checks]\nkept = './system check'";
+const HTTP_LOAD: &str = "http = 7000\ntimeout = '300ms'\nsend = ['POST /set $ID', 'GET /set']\n[checks]\nkept.once_in = 'GET /set'";
 
 /// The ends of the system file.
 const LOADS: &[&str] = &[
     OWN_LOAD,
     LOAD_WITHOUT_FINAL_WRITE,
+    HTTP_LOAD,
     "workload = 'g-set'",
     "workload = 'lin-kv'",
     "workload = 'unique-ids'",
@@ -102,12 +104,14 @@ fn system(behaviour: &str, affected: &str, node_count: u32, load: &str) -> Optio
     // A file that this process has open for writing may be busy in a child that another test forks, so a shell copies it.
     let workspace = Workspace::with("bytes", &*PROGRAM);
     workspace.shell("cp bytes system && chmod +x system");
+    let (variable, client) =
+        if load == HTTP_LOAD { ("HTTP = 1", "") } else { ("", "run = './system client'") };
     let file = format!(
         "name = 'table'\ntime_limit = '3s'\nsettle = '1s'\nlogs.never = ['duplicate key']\n\
-         [env]\nBEHAVIOUR = '{behaviour}'\nAFFECTED = '{affected}'\n\
+         [env]\n{variable}\nBEHAVIOUR = '{behaviour}'\nAFFECTED = '{affected}'\n\
          [roles.store]\nrun = './system store'\nspared = true\n\
          [roles.app]\nrun = './system server'\ncount = {node_count}\nrestart = true\n\
-         [clients]\nrun = './system client'\ntalk_to = 'app'\ncount = {node_count}\nrate = 15\n{load}\n"
+         [clients]\n{client}\ntalk_to = 'app'\ncount = {node_count}\nrate = 15\n{load}\n"
     );
     workspace.write("rumormill.toml", file);
     Some(workspace)
@@ -194,6 +198,26 @@ fn assert_verdicts(nature: Nature) {
 #[test]
 fn no_broken_system_gets_a_clean_pass() {
     assert_verdicts(Nature::Broken);
+}
+
+#[test]
+fn the_built_in_client_gives_each_behaviour_its_verdict() {
+    let mut stream = Key::new(0, "http").stream();
+    let mut wrong_reports = Vec::new();
+    for (behaviour, nature) in BEHAVIOURS {
+        let mut cells = list_cells(behaviour, *nature);
+        cells.retain(|cell| cell.load == HTTP_LOAD);
+        wrong_reports
+            .extend(cells[stream.below(cells.len() as u64) as usize].find_wrong_report(stream.below(1000)));
+    }
+    assert!(wrong_reports.is_empty(), "{}", wrong_reports.join("\n"));
+}
+
+#[test]
+fn once_in_reads_each_node() {
+    let Some(workspace) = system("forgetful", "2", 3, HTTP_LOAD) else { return };
+    let output = run_with_kill(&workspace, "1s", "");
+    assert!(output.contains("but is not in `GET /set` on app2"), "{}", output.stdout);
 }
 
 #[test]

@@ -6,6 +6,7 @@ mod checks;
 mod connections;
 mod errors;
 mod faults;
+mod http;
 mod roles;
 mod scenarios;
 mod small_failures;

@@ -3,6 +3,7 @@
 use rumormill_core::internal::{ProblemKind, WarningKind, WarningTopic, clean_log_line, decode_log_line};
 
 use super::agenda::EventId;
+use super::demands::Listing;
 use super::host_shell::{HostShell, SPARE_HOST, describe_start_error};
 use super::identity::{list_data_words, to_identity};
 use super::readiness::MAX_WAIT;
@@ -15,7 +16,7 @@ use crate::base::id::NodeId;
 use crate::base::rounded::format_span;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
-use crate::deployment::Check;
+use crate::deployment::{Check, Demand};
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::history_lines::to_history_lines;
 use crate::process::line::shorten_line;
@@ -50,6 +51,8 @@ pub(super) struct Checks {
     history: Option<String>,
     /// The time before which no check begins.
     pub(super) waits_until: Time,
+    /// Whether the scenario has only some of the requests of its load.
+    pub(super) is_load_shrunk: bool,
     /// When the present check first began, and when its latest attempt did.
     begun: Option<(Time, Time)>,
     /// The hosts of the present attempt, each with its result once it has one.
@@ -72,6 +75,15 @@ impl Servers {
             return CheckProgress::Waits(self.checks.waits_until);
         }
         let Some((name, check)) = self.present_check() else { return CheckProgress::Passed };
+        if let Some(template) = check.request() {
+            // The judge of the workload reports a final request that has failed. The checks then stay unfinished.
+            let Some(listings) = self.list_responses(template, history) else { return CheckProgress::Passed };
+            match self.judge_listings(name, check, &listings, history) {
+                Ok(doubt) => self.pass_check(name, doubt),
+                Err(failure) => return CheckProgress::Failed(*failure),
+            }
+            return CheckProgress::Waits(now);
+        }
         if self.checks.history.is_none()
             && let Some(time) = self.delay_first_check(history, now)
         {
@@ -145,14 +157,31 @@ impl Servers {
             }
             self.checks.waits_until = deadline.min(now + now.since(first_begun).max(FIRST_COMPARISON_DELAY));
         } else {
-            if let Some(words) = explain_empty_pass(check, &results) {
-                let text = format!("the check {} may prove nothing: {words}", printable(name));
-                self.run.check_warnings.push((text, WarningKind::about(WarningTopic::LeftOut, name)));
+            let mut doubt = explain_empty_pass(check, &results);
+            for (host, end) in &results {
+                match self.judge_listings(name, check, &[Listing::of_command(*host, end)], history) {
+                    Ok(other) => doubt = doubt.or(other),
+                    Err(failure) => {
+                        self.run
+                            .incidents
+                            .add_quote("The stderr of the check ends with".to_owned(), end.stderr.clone());
+                        return CheckProgress::Failed(*failure);
+                    }
+                }
             }
-            self.run.incidents.passed_checks.push(name);
-            self.checks.begun = None;
+            self.pass_check(name, doubt);
         }
         CheckProgress::Waits(now)
+    }
+
+    /// Goes on to the next check. `doubt` says why this one could not have failed.
+    fn pass_check(&mut self, name: &'static String, doubt: Option<String>) {
+        if let Some(words) = doubt {
+            let text = format!("the check {} may prove nothing: {words}", printable(name));
+            self.run.check_warnings.push((text, WarningKind::about(WarningTopic::LeftOut, name)));
+        }
+        self.run.incidents.passed_checks.push(name);
+        self.checks.begun = None;
     }
 
     /// Returns until when the first check waits for work that is late: requests that had to wait for their client, and actions.
@@ -196,7 +225,7 @@ impl Servers {
 
     /// Returns the script with which a host runs the present check.
     pub(super) fn check_script(&self) -> String {
-        let command = self.present_check().map_or(":", |(_, check)| &check.run);
+        let command = self.present_check().and_then(|(_, check)| check.command()).map_or(":", String::as_str);
         Scripts::for_check(command, self.checks.history.as_deref().unwrap_or_default())
     }
 
@@ -214,8 +243,7 @@ impl Servers {
 
     /// Ends a check that could not run. `words` follow "the check".
     fn fail_check(&mut self, host: NodeId, words: &str) {
-        let end =
-            TaskEnd { status: 1, stdout: vec![format!("the check {words}").into()], ..TaskEnd::default() };
+        let end = TaskEnd { status: 1, stderr: vec![format!("the check {words}")], ..TaskEnd::default() };
         self.checks.results.insert(host, Some(end));
     }
 
@@ -286,7 +314,9 @@ struct Findings {
 
 fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usize) -> Findings {
     let (mut cited, mut others) = (Vec::new(), Vec::new());
-    for line in end.stdout.iter().map(|line| decode_log_line(line)) {
+    // With a demand, stdout is data, and does not say why the command has failed.
+    let stdout = if matches!(check.demand, Demand::Nothing) { &end.stdout[..] } else { &[] };
+    for line in stdout.iter().map(|line| decode_log_line(line)) {
         let parse_ids = |ids: &str| -> Option<Vec<usize>> {
             let ids = ids.split([' ', '\t', '\r', ',', '[', ']']).filter(|id| !id.is_empty());
             ids.map(|id| id.parse().ok().filter(|id| *id < operation_count)).collect()
@@ -296,7 +326,7 @@ fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usize) -> Findi
             None => others.push(line),
         }
     }
-    let advice = advise_on_shell_status(&check.run, end.status);
+    let advice = check.command().and_then(|command| advise_on_shell_status(command, end.status));
     let words = match (others.first().cloned().or_else(|| exit_cause(&end.stderr)), advice) {
         (Some(words), None) => words,
         (_, advice) => format!("the check exited with status {}{}", end.status, advice.unwrap_or_default()),
@@ -331,6 +361,11 @@ fn explain_empty_pass(check: &Check, results: &[(NodeId, TaskEnd)]) -> Option<St
             "it passed, but printed {}; install that program, or correct its path",
             quote(line)
         ));
+    }
+    if matches!(check.demand, Demand::Prints(_))
+        && let Some(line) = results.iter().find_map(|(_, end)| Some(&end.stderr[find_error(&end.stderr)?]))
+    {
+        return Some(format!("it printed what it should, but stderr has {}", quote(line)));
     }
     if !check.equal {
         return None;

@@ -9,6 +9,7 @@ use super::{Event, Servers, write_to_log};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::process::external_node::{Body, NodeContext};
+use crate::process::http_client::HttpClient;
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::StepInput;
@@ -82,9 +83,14 @@ impl Servers {
 
     fn spawn_client(&mut self, index: usize, clocks: ClockReading) -> Result<ClientProcess, StartError> {
         let (pool, client) = (self.machines.pool, &self.clients[index]);
-        let mut shell = pool.invocation.clone();
-        let script = self.scripts.for_client(self.client_kind, client.number, client.node);
-        shell.program.args = vec!["-c".to_owned(), script];
+        let mut invocation = pool.invocation.clone();
+        match HttpClient::to_program(&self.deployment.clients, client.node, self.timeout) {
+            Some(program) => invocation.program = program,
+            None => {
+                let script = self.scripts.for_client(self.client_kind, client.number, client.node);
+                invocation.program.args = vec!["-c".to_owned(), script];
+            }
+        }
         let (node, restart_count) = if self.has_clients_on_nodes() {
             let on_node = self.clients.iter().filter(|other| other.node == client.node);
             (client.node, FIRST_START_ON_NODE + on_node.map(|other| other.start_count).sum::<u32>())
@@ -100,9 +106,9 @@ impl Servers {
             || self.deployment.file.is_some();
         let mut traced = match self.machines.disks.as_ref().filter(|_| has_disk) {
             None if self.run.spawn_mode == SpawnMode::Fork => {
-                pool.client_templates.spawn(&shell, incarnation)?
+                pool.client_templates.spawn(&invocation, incarnation)?
             }
-            disks => TracedProcess::spawn(&shell, incarnation, disks)?,
+            disks => TracedProcess::spawn(&invocation, incarnation, disks)?,
         };
         traced.join_run(self.machines.host.clone(), clocks);
         traced.allow_long_steps();
@@ -141,7 +147,9 @@ impl Servers {
         };
         if line.is_some() {
             let is_final = self.clients[index].request.as_ref().is_some_and(|request| request.is_final);
-            process.activity.note_request((!is_final).then_some(name), now);
+            // The built-in client is not under test, so it never has to show that it has recovered.
+            let is_tested = !is_final && self.deployment.clients.http.is_none();
+            process.activity.note_request(is_tested.then_some(name), now);
         }
         let input = match (&line, packet) {
             (Some(line), _) if kind == ClientKind::Lines => {

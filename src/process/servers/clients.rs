@@ -215,7 +215,10 @@ impl Servers {
         request.move_count += 1;
 
         let Client { worker, node, name, .. } = self.clients[index];
-        let next_node = nodes.iter().copied().find(|other| *other > node).unwrap_or(nodes[0]);
+        let next_node = match self.outcomes.own_final_servers.last() {
+            Some(server) if request.move_count == 1 && *server != node && nodes.contains(server) => *server,
+            Some(_) | None => nodes.iter().copied().find(|other| *other > node).unwrap_or(nodes[0]),
+        };
         let next = self.find_idle_client(worker, next_node);
         self.clients[next].name = name;
         self.prepare_for_final_requests(next, now);
@@ -319,11 +322,14 @@ impl Servers {
 
     /// Returns the node that first gets a final request for `asked`, or `None` if that server has exited.
     ///
-    /// A request of the user needs only one node. It follows the one before it, so that a final read sees a final write.
-    fn choose_final_node(&self, asked: NodeId) -> Option<NodeId> {
+    /// A request of the user needs only one node. It follows the one before it, so that a final read sees a final write,
+    /// unless the two are meant for different nodes.
+    fn choose_final_node(&mut self, asked: NodeId) -> Option<NodeId> {
         let mut candidates = vec![asked];
         if self.has_own_requests && self.probe_target.is_none() {
-            candidates.splice(..0, self.outcomes.own_final_servers.last().copied());
+            if self.final_node.replace(asked) == Some(asked) {
+                candidates.splice(..0, self.outcomes.own_final_servers.last().copied());
+            }
             candidates.extend(self.list_served());
         }
         candidates.into_iter().find(|node| !self.nodes[node.index()].has_left)
@@ -366,6 +372,7 @@ impl Servers {
                 [] if traced.tracer.is_reading_stdin() => {
                     "waited for the next request without a response to this one; print one line for each request, and flush stdout".to_owned()
                 }
+[] if self.deployment.clients.http.is_some() => format!("got no HTTP response within {}", format_span(self.timeout)),
                 [] => format!("printed no response within {} (--timeout)", format_span(self.timeout)),
                 output => format!("printed {} without an end of line", shorten_line(output)),
             };

@@ -13,6 +13,7 @@ use crate::base::id::NodeId;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
+use crate::deployment::templates::{RequestId, find_generated_id};
 use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::checks::{CheckError, EndedRun, Probes};
@@ -104,7 +105,26 @@ impl Prober<'_> {
     }
 
     /// Sends a request to these nodes, and returns the ended operations. They are the last of the history.
+    ///
+    /// If the request has `$ID`, each node gets a fresh one.
     fn ask(
+        &mut self,
+        request: &Body,
+        nodes: &[NodeId],
+        timeout: Span,
+    ) -> Result<Vec<Entry<Body, Body>>, CheckError> {
+        let Some(old_id) = find_generated_id(&request.text) else {
+            return self.ask_all(request, nodes, timeout);
+        };
+        let mut entries = Vec::new();
+        for (node, position) in nodes.iter().zip(self.cluster.history().len()..) {
+            let fresh = Body::new(request.text.replace(&old_id, &RequestId::Probe(position).to_string()));
+            entries.extend(self.ask_all(&fresh, &[*node], timeout)?);
+        }
+        Ok(entries)
+    }
+
+    fn ask_all(
         &mut self,
         request: &Body,
         nodes: &[NodeId],

@@ -8,6 +8,7 @@ use super::scripts::advise_on_shell_status;
 use super::tasks::without_byte_order_mark;
 use super::{Servers, write_to_log};
 use crate::base::rounded::format_time;
+use crate::deployment::http::to_one_line;
 use crate::node::{ErrorCode, Rejection};
 use crate::process::ErasedWorkload;
 use crate::process::external_node::{Body, NodeContext};
@@ -80,9 +81,13 @@ impl Servers {
                 self.outcomes.has_response = true;
                 match &result {
                     Err(rejection) if !describes_state(rejection.code) => {
-                        let text = shorten_line(rejection.text.as_bytes());
-                        let colon = if text.is_empty() { "" } else { ": " };
-                        let words = format!("answered with error {}{colon}{text}", rejection.code.number());
+                        let words = if self.deployment.clients.http.is_some() {
+                            format!("got {}", shorten_line(to_one_line(&rejection.text).as_bytes()))
+                        } else {
+                            let text = shorten_line(rejection.text.as_bytes());
+                            let colon = if text.is_empty() { "" } else { ": " };
+                            format!("answered with error {}{colon}{text}", rejection.code.number())
+                        };
                         let log = log(client).unwrap_or_default();
                         if client.request.as_ref().is_some_and(|request| !request.is_final) {
                             client.failure_count = 0;

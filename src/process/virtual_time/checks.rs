@@ -12,8 +12,11 @@ use crate::scenario::Scenario;
 use crate::sim::Setup;
 use crate::workload::{Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
 
+/// Maximum number of further nodes that get the requests of checks. Each follower that refuses uses up some of the time for recovery.
+const MAX_FURTHER_READERS: usize = 8;
+
 /// Leaves only the final reads that go to the role of the clients, and adds the final requests of the user. Those begin at the
-/// first node, and their client moves on to others if it fails.
+/// first node, and their client moves on to others if it fails. Then the other nodes get the requests that checks read.
 pub(super) fn aim_final_requests(
     setup: &mut Setup<ExternalNode>,
     deployment: &Deployment,
@@ -23,13 +26,27 @@ pub(super) fn aim_final_requests(
     setup.operations.retain(|operation| operation.phase == Phase::Storm || served.contains(&operation.node));
     let down = scenario.permanently_down();
     let node = served.iter().copied().find(|node| !down.contains(*node)).unwrap_or(served[0]);
-    for (index, request) in (0..).zip(scenario.system.iter().flat_map(|system| &system.final_requests)) {
+    let listed = scenario.system.iter().flat_map(|system| &system.final_requests);
+    let mut finals = Vec::from_iter(listed.map(|request| (node, request.0.clone())));
+    let reads = Vec::from_iter(
+        finals
+            .iter()
+            .map(|(_, request)| request.clone())
+            .filter(|request| deployment.is_read_of_check(request)),
+    );
+    for other in
+        served.iter().filter(|other| **other != node && !down.contains(**other)).take(MAX_FURTHER_READERS)
+    {
+        finals.extend(reads.iter().map(|read| (*other, read.clone())));
+    }
+
+    for (index, (node, request)) in (0..).zip(finals) {
         setup.end = setup.storm_end + scenario.settle;
         setup.operations.push(Operation {
             at: setup.end + Span::from_nanos(index),
             client: ClientId(0),
             node,
-            request: Body::new(request.0.clone()),
+            request: Body::new(request),
             effect: ReadOrWrite::Changes,
             phase: Phase::Final,
         });

@@ -9,7 +9,9 @@ use super::PreparationError;
 use crate::base::hash::IndexMap;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
-use crate::deployment::{Deployment, REQUESTS, UPGRADE};
+use crate::deployment::http::HttpRequest;
+use crate::deployment::templates::RequestId;
+use crate::deployment::{Clients, Demand, Deployment, REQUESTS, UPGRADE};
 use crate::process::line::shorten_line;
 use crate::run::Protocol;
 use crate::scenario::document::{Document, Raw, ScenarioError};
@@ -39,20 +41,20 @@ pub(super) fn resolve(
         scenario.faults.extend(faults.map(|fault| Fault { at: fault.at + scenario.warmup, ..fault }));
     }
     if scenario.operations.is_some() {
+        add_reads_of_checks(&mut scenario, deployment);
         return (scenario, None);
     }
     let (mut operations, mut error) = (built_in.drawn(&scenario).operations, None);
-    if let Some(command) = deployment.clients.requests.as_ref().filter(|_| scenario.workload.name == REQUESTS)
-    {
+    if deployment.clients.has_load() && scenario.workload.name == REQUESTS {
         match (load.check_count().map_err(|text| PreparationError { text, quote: None }))
-            .and_then(|()| print_requests(command, &scenario, load.request_count()))
-            .and_then(|lines| parse_requests(&lines, load.request_count()))
+            .and_then(|()| list_requests(deployment, &scenario, load.request_count(), print_requests))
         {
             Ok((requests, final_requests)) => {
                 operations = schedule(requests, &scenario, load.time_limit);
                 let system = scenario.system.get_or_insert_with(SystemChoices::default);
                 system.final_requests = final_requests;
                 system.load_arguments = Some([scenario.seed, load.request_count()]);
+                add_reads_of_checks(&mut scenario, deployment);
             }
             Err(cause) => error = Some(cause),
         }
@@ -100,7 +102,72 @@ impl Load {
 }
 
 /// Returns the requests of the load, and the final ones. `count` is the number that was asked for.
-fn parse_requests(lines: &[Vec<u8>], count: u64) -> Result<(Vec<Raw>, Vec<Raw>), PreparationError> {
+fn list_requests(
+    deployment: &Deployment,
+    scenario: &Scenario,
+    count: u64,
+    print_requests: PrintRequests<'_>,
+) -> Result<(Vec<Raw>, Vec<Raw>), PreparationError> {
+    let clients = &deployment.clients;
+    let (requests, mut finals) = match &clients.requests {
+        Some(command) => parse_requests(&print_requests(command, scenario, count)?, count, clients)?,
+        None => {
+            (clients.draw_requests(scenario.seed, count as usize).iter().map(to_raw).collect(), Vec::new())
+        }
+    };
+    for template in &clients.final_requests {
+        finals.extend(clients.expand_final(template, finals.len()).iter().map(to_raw));
+    }
+    if clients.requests.is_some() && (1..count).contains(&(requests.len() as u64)) {
+        require_writes(deployment, &requests)?;
+    }
+    Ok((requests, finals))
+}
+
+/// Fails if a `once_in` has nothing to look for in a load that is shorter than was asked. A run would take that for a shrunk one, and only warn.
+fn require_writes(deployment: &Deployment, requests: &[Raw]) -> Result<(), PreparationError> {
+    for (name, check) in &deployment.checks {
+        if let Demand::OnceIn { of } = &check.demand
+            && requests
+                .iter()
+                .all(|request| deployment.clients.find_written_id(&request.0, of.as_deref()).is_none())
+        {
+            let text = format!(
+                "clients.requests printed no write with an `id` that the check {name} could look for; add that field as a text, or correct `of`"
+            );
+            return Err(PreparationError { text, quote: None });
+        }
+    }
+    Ok(())
+}
+
+/// Adds the final requests that the checks read, unless the scenario has them.
+fn add_reads_of_checks(scenario: &mut Scenario, deployment: &Deployment) {
+    if let Some(system) = &mut scenario.system
+        && scenario.workload.name == REQUESTS
+    {
+        let finals = Vec::from_iter(system.final_requests.iter().map(|request| request.0.as_str()));
+        let missing = deployment.list_missing_reads(&finals);
+        system.final_requests.extend(missing.iter().map(to_raw));
+    }
+}
+
+fn to_raw(request: &HttpRequest) -> Raw {
+    to_saved_form(&request.to_json()).expect("a template gives only texts and numbers")
+}
+
+/// Returns a request as it is read from a scenario. A saved scenario must give a client the same bytes, and must be readable.
+fn to_saved_form(request: &str) -> Result<Raw, ScenarioError> {
+    let document = Document::parse("", &format!("{{\"operations\": [{{\"request\": {request}}}]}}"))?;
+    document.get("operations.0.request").expect("it has this key")
+}
+
+/// Splits the lines that a command has printed into the requests of the load, and the final ones.
+fn parse_requests(
+    lines: &[Vec<u8>],
+    count: u64,
+    clients: &Clients,
+) -> Result<(Vec<Raw>, Vec<Raw>), PreparationError> {
     let to_error =
         |words: String| PreparationError { text: format!("clients.requests {words}"), quote: None };
     if lines.len() > MAX_REQUESTS {
@@ -116,25 +183,26 @@ fn parse_requests(lines: &[Vec<u8>], count: u64) -> Result<(Vec<Raw>, Vec<Raw>),
     }
     let mut requests = Vec::new();
     let mut final_requests = Vec::new();
-    for line in lines {
+    for (index, line) in lines.iter().enumerate() {
         let reject = |cause: &str| to_error(format!("printed {}: {cause}", shorten_line(line)));
         let mut fields: IndexMap<String, &RawValue> = serde_json::from_slice(line)
             .map_err(|_| reject("this is not a JSON object; write logs to stderr"))?;
         let is_final =
             fields.shift_remove("final").map_or(Ok(false), |mark| serde_json::from_str(mark.get()));
         let is_final = is_final.map_err(|_| reject("`final` must be true or false"))?;
-        let tag = fields.shift_remove("type").map_or("\"request\"", RawValue::get);
-        if !tag.starts_with('"') {
-            return Err(reject("`type` must be a text"));
-        }
-        let others: String =
-            fields.iter().map(|(key, value)| format!(",{}:{value}", serde_json::json!(key))).collect();
-        // A saved scenario must give a client the same bytes, and must be readable.
-        let in_scenario = format!("{{\"operations\": [{{\"request\": {{\"type\":{tag}{others}}}}}]}}");
-        let request = Document::parse("", &in_scenario)
-            .and_then(|document| document.get("operations.0.request").expect("it has this key"));
+        let request = if clients.http.is_some() {
+            clients.complete_request(&fields, RequestId::Load(index)).map_err(|text| reject(&text))?.to_json()
+        } else {
+            let tag = fields.shift_remove("type").map_or("\"request\"", RawValue::get);
+            if !tag.starts_with('"') {
+                return Err(reject("`type` must be a text"));
+            }
+            let others: String =
+                fields.iter().map(|(key, value)| format!(",{}:{value}", serde_json::json!(key))).collect();
+            format!("{{\"type\":{tag}{others}}}")
+        };
         if is_final { &mut final_requests } else { &mut requests }
-            .push(request.map_err(|error| reject(&error.text))?);
+            .push(to_saved_form(&request).map_err(|error| reject(&error.text))?);
     }
     Ok((requests, final_requests))
 }
@@ -157,24 +225,46 @@ fn schedule(requests: Vec<Raw>, scenario: &Scenario, time_limit: Span) -> Vec<Ex
         .collect()
 }
 
+/// Returns an error if a scenario has a request that the built-in client cannot send.
+fn check_http_requests(scenario: &Scenario) -> Result<(), ScenarioError> {
+    if scenario.workload.name != REQUESTS {
+        return Err(ScenarioError::at(
+            "workload",
+            "the built-in HTTP client cannot send the requests of a workload; write a client for `clients.run`",
+        ));
+    }
+    let check = |request: &Raw| {
+        let request: HttpRequest = serde_json::from_str(&request.0).map_err(|_| "the system file has `clients.http`, so a request needs the texts `type`, `method` and `path`; `body` and `id` are texts, too")?;
+        request.validate()
+    };
+    for (index, operation) in scenario.operations.iter().flatten().enumerate() {
+        check(&operation.request)
+            .map_err(|text| ScenarioError::at(format!("operations.{index}.request"), text))?;
+    }
+    for (index, request) in scenario.system.iter().flat_map(|system| &system.final_requests).enumerate() {
+        check(request).map_err(|text| ScenarioError::at(format!("system.final_requests.{index}"), text))?;
+    }
+    Ok(())
+}
+
 /// Returns an error if a scenario asks for something that the system file does not have.
 pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> Result<(), ScenarioError> {
     let has_requests = scenario.workload.name != REQUESTS
         || scenario.operations.as_ref().is_some_and(|operations| !operations.is_empty())
         || scenario.system.as_ref().is_some_and(|system| !system.final_requests.is_empty());
-    if has_requests && deployment.clients.run.is_none() {
+    if has_requests && !deployment.clients.exist() {
         return Err(ScenarioError::at(
             "workload",
-            "the system file has no clients to send requests; add [clients] with the key `run`",
+            "the system file has no clients to send requests; add [clients] with the key `run` or `http`",
         ));
     }
-    if scenario.workload.name == REQUESTS
-        && scenario.operations.is_none()
-        && deployment.clients.requests.is_some()
-    {
+    if scenario.workload.name == REQUESTS && scenario.operations.is_none() && deployment.clients.has_load() {
         Load::of(&with_drawn_system(scenario))
             .check_count()
             .map_err(|text| ScenarioError::at("workload.requests.rate", text))?;
+    }
+    if deployment.clients.http.is_some() {
+        check_http_requests(scenario)?;
     }
     if deployment.nodes_of(deployment.served_role(), &scenario.members()).is_empty() {
         return Err(ScenarioError::at("absent", "no node is left for the clients; keep one of their role"));

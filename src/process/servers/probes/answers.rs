@@ -5,6 +5,8 @@ use rumormill_core::internal::{PastFaults, describes_state};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::deployment::http::{HttpError, is_refusal, to_one_line};
+use crate::deployment::templates::find_generated_id;
 use crate::node::ErrorCode;
 use crate::process::Body;
 use crate::process::line::{shorten_line, type_tag};
@@ -76,7 +78,7 @@ impl Reply {
             Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
                 match error.code {
                     code if describes_state(code) => Reply::Served,
-                    code if code.is_definite() => Reply::Refused(code),
+                    code if is_refusal(&entry.request.text, error) => Reply::Refused(code),
                     _ => Reply::Failed,
                 }
             }
@@ -91,6 +93,9 @@ pub(super) fn describe_failure(entry: &Entry<Body, Body>) -> String {
         Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
             match error.text.as_bytes() {
                 [] => format!("got error {}", error.code.number()),
+                _ if HttpError::of(&entry.request.text, error).is_some() => {
+                    format!("got {}", shorten_line(to_one_line(&error.text).as_bytes()))
+                }
                 text => format!("got error {} ({})", error.code.number(), shorten_line(text)),
             }
         }
@@ -124,7 +129,9 @@ impl RequestType {
     fn new(name: String, attempts: Vec<Attempt>) -> RequestType {
         let mut served = IndexSet::default();
         let mut durations = Vec::new();
-        let mut is_repeatable = false;
+        // A probe gets a fresh `$ID`, so it is no duplicate.
+        let mut is_repeatable =
+            attempts.iter().all(|attempt| find_generated_id(&attempt.entry.request.text).is_some());
         for attempt in attempts.iter().filter(|attempt| attempt.is_served()) {
             is_repeatable |= !served.insert((attempt.entry.node, &attempt.entry.request.text));
             durations.push(attempt.duration());

@@ -7,6 +7,7 @@ use super::answers::{Answers, Attempt, MIN_SERIES, RequestType, describe_failure
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
+use crate::deployment::http::HttpRequest;
 use crate::process::line::shorten_line;
 
 /// What a doubt does to a run if it remains, the mildest first.
@@ -168,7 +169,10 @@ fn describe(requests: &RequestType, symptom: Symptom, severity: Severity, nodes:
         format_time(last.entry.invoked.at),
         describe_failure(&last.entry)
     );
-    let advice = "If that is intended, let the client answer with error 11";
+    let advice = match HttpRequest::from_json(&last.entry.request.text) {
+        Some(_) => "If that is intended, let the server answer with a status such as 409 or 421",
+        None => "If that is intended, let the client answer with error 11",
+    };
     let (identity, text) = match symptom {
         // As for a final request that gets no answer, the kind of the problem says it all.
         Symptom::SilentNode => {

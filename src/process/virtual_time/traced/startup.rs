@@ -103,6 +103,9 @@ fn describe_machine(system: &System) -> MachineOptions {
         }
         for role in file.role_ids() {
             machine.host_names.add(file.first_node(role), file.role_name(role));
+            for alias in &file.role(role).aliases {
+                machine.host_names.add(file.first_node(role), alias);
+            }
         }
     }
     machine

@@ -1,0 +1,160 @@
+//! Makes the HTTP requests of a run from templates, or from what a command has printed. It knows neither their times nor their nodes.
+
+use serde_json::value::RawValue;
+
+use super::http::{HttpRequest, is_write};
+use super::templates::{RequestId, RequestTemplate, Values, Variable, is_generated_id};
+use super::{Clients, Deployment};
+use crate::base::hash::IndexMap;
+use crate::base::rng::Key;
+
+/// Number of values of `$KEY`, unless the file sets it.
+const DEFAULT_KEY_COUNT: u64 = 5;
+
+/// The fields that a command may print for a request, besides `final`.
+const FIELDS: [&str; 7] = ["method", "path", "body", "headers", "id", "key", "type"];
+
+impl Clients {
+    pub(super) fn key_count(&self) -> u64 {
+        self.keys.unwrap_or(DEFAULT_KEY_COUNT)
+    }
+
+    pub(super) fn has_in_headers(&self, variable: Variable) -> bool {
+        self.headers.values().any(|value| value.has(variable))
+    }
+
+    /// Returns the id that a request stores, if it is a write of the type `of`, or of any type. The request is JSON for any client.
+    pub(crate) fn find_written_id(&self, request: &str, of: Option<&str>) -> Option<String> {
+        let fields: serde_json::Value = serde_json::from_str(request).ok()?;
+        let id = fields["id"].as_str().filter(|id| !id.is_empty())?;
+        let stores_id = |http: HttpRequest| {
+            // A header gives each request an id, also one that stores none.
+            let is_only_in_header = is_generated_id(id) && !http.path.contains(id) && !http.body.contains(id);
+            is_write(&http.method) && !(is_only_in_header && self.has_id_in_write(of))
+        };
+        (of.is_none_or(|kind| fields["type"] == kind)
+            && HttpRequest::from_json(request).is_none_or(stores_id))
+        .then(|| id.to_owned())
+    }
+
+    /// Returns whether writes of the type `of`, or of any type, have `$ID` in their path or body, and not only in a header.
+    ///
+    /// The answer must not depend on the requests of a run, because shrinking removes some. So for a command it depends on `of` alone.
+    fn has_id_in_write(&self, of: Option<&str>) -> bool {
+        if self.send.is_empty() {
+            return of.is_none();
+        }
+        self.send.iter().any(|template| {
+            template.is_write() && template.has(Variable::Id) && of.is_none_or(|kind| kind == template.kind())
+        })
+    }
+
+    /// Returns the first `count` requests of `send` for a seed. Each template comes once before any is drawn, so that a short load has all.
+    pub(crate) fn draw_requests(&self, seed: u64, count: usize) -> Vec<HttpRequest> {
+        let mut stream = Key::new(seed, "send").stream();
+        let key_count = self.key_count();
+        let draw = |index: usize| {
+            let drawn = &self.send[stream.below(self.send.len() as u64) as usize];
+            let key = 1 + stream.below(key_count);
+            let second_key = 1 + (key + stream.below((key_count - 1).max(1))) % key_count;
+            self.fill(
+                self.send.get(index).unwrap_or(drawn),
+                &Values { id: RequestId::Load(index), key, second_key },
+            )
+        };
+        (0..count).map(draw).collect()
+    }
+
+    /// Returns the final requests of a template: one for each key if it depends on the key, and else one.
+    pub(crate) fn expand_final(&self, template: &RequestTemplate, first_index: usize) -> Vec<HttpRequest> {
+        let has_key = template.has_key() || self.has_in_headers(Variable::Key);
+        let keys = 1..=if has_key { self.key_count() } else { 1 };
+        let fill = |(key, index)| {
+            self.fill(
+                template,
+                &Values { id: RequestId::Final(index), key, second_key: 1 + key % self.key_count() },
+            )
+        };
+        keys.zip(first_index..).map(fill).collect()
+    }
+
+    fn fill(&self, template: &RequestTemplate, values: &Values) -> HttpRequest {
+        let has = |variable| template.has(variable) || self.has_in_headers(variable);
+        HttpRequest {
+            id: has(Variable::Id).then(|| values.id.to_string()),
+            key: has(Variable::Key).then(|| values.key.into()),
+            ..template.fill(values)
+        }
+    }
+
+    /// Checks a request that a command has printed, and gives it a type, a body of text, and an id if it needs one.
+    pub(crate) fn complete_request(
+        &self,
+        fields: &IndexMap<String, &RawValue>,
+        id: RequestId,
+    ) -> Result<HttpRequest, String> {
+        let advice =
+            r#"print a request such as {"method": "POST", "path": "/orders", "body": {"key": "$ID"}}"#;
+        let mut object = serde_json::json!({ "type": "" });
+        for (name, value) in fields.iter().filter(|(_, value)| value.get() != "null") {
+            if !FIELDS.contains(&name.as_str()) {
+                return Err(format!(
+                    "a request for `http` has only {} and final; {advice}",
+                    FIELDS.join(", ")
+                ));
+            }
+            object[name] = match value.get() {
+                json if name == "body" && !json.starts_with('"') => json.into(),
+                json => serde_json::from_str(json).map_err(|error| error.to_string())?,
+            };
+        }
+        let mut request: HttpRequest =
+            serde_json::from_value(object).map_err(|error| format!("{error}; {advice}"))?;
+        if request.kind.is_empty() {
+            request.kind = format!("{} {}", request.method, to_route(&request.path));
+        }
+
+        let id = request.id.clone().unwrap_or_else(|| id.to_string());
+        let mut needs_id = self.has_in_headers(Variable::Id);
+        for text in [&mut request.path, &mut request.body].into_iter().chain(request.headers.values_mut()) {
+            needs_id |= text.contains("$ID");
+            *text = text.replace("$ID", &id);
+        }
+        if needs_id {
+            request.id = Some(id);
+        }
+        request.validate().map(|()| request)
+    }
+}
+
+/// Returns a path without its query, and with a star for each segment that has a digit.
+fn to_route(path: &str) -> String {
+    let segments = path.split('?').next().unwrap_or_default().split('/');
+    Vec::from_iter(segments.map(|segment| if segment.contains(char::is_numeric) { "*" } else { segment }))
+        .join("/")
+}
+
+impl Deployment {
+    /// Returns whether a check reads the response to a final request, which is given as JSON.
+    pub(crate) fn is_read_of_check(&self, request: &str) -> bool {
+        let Some(request) = HttpRequest::from_json(request) else { return false };
+        let templates = self.checks.values().filter_map(|check| check.request());
+        templates
+            .flat_map(|template| self.clients.expand_final(template, 0))
+            .any(|read| read.is_same_as(&request))
+    }
+
+    /// Returns the requests whose responses the checks read, except for those that `finals` has. That list is JSON.
+    pub(crate) fn list_missing_reads(&self, finals: &[&str]) -> Vec<HttpRequest> {
+        let listed = Vec::from_iter(finals.iter().filter_map(|json| HttpRequest::from_json(json)));
+        let mut missing: Vec<HttpRequest> = Vec::new();
+        for template in self.checks.values().filter_map(|check| check.request()) {
+            for read in self.clients.expand_final(template, finals.len() + missing.len()) {
+                if !listed.iter().chain(&missing).any(|other| other.is_same_as(&read)) {
+                    missing.push(read);
+                }
+            }
+        }
+        missing
+    }
+}

@@ -1,0 +1,214 @@
+//! Reads one response of HTTP/1.0 or 1.1. `httparse` parses it, and this module finds the end of its body (RFC 9112, section 6.3).
+
+use std::io::{self, BufRead, ErrorKind, Read as _};
+
+use crate::deployment::http::MAX_BODY_BYTES;
+use crate::process::line::shorten_line;
+
+/// Maximum size of the status line and the headers together, in bytes.
+const MAX_HEAD_BYTES: usize = 256 << 10;
+
+#[derive(Debug)]
+pub(super) struct Response {
+    pub(super) status: u16,
+    /// The words after the status, and the target of a redirection.
+    pub(super) reason: String,
+    pub(super) body: String,
+    pub(super) is_truncated: bool,
+    /// Whether the connection can carry another request.
+    pub(super) keeps_connection: bool,
+}
+
+/// Reads the response to a request with this method. One that ends before its announced end is an error.
+pub(super) fn read_response(input: &mut dyn BufRead, method: &str) -> io::Result<Response> {
+    loop {
+        let mut bytes = Vec::new();
+        while bytes.trim_ascii().is_empty() {
+            bytes.clear();
+            read_line(input, &mut bytes)?;
+        }
+        if !bytes.starts_with(b"HTTP/") {
+            return Err(malformed("status line", &bytes));
+        }
+        read_until_empty_line(input, &mut bytes)?;
+
+        let mut headers = vec![httparse::EMPTY_HEADER; bytes.split(|byte| *byte == b'\n').count()];
+        let mut head = httparse::Response::new(&mut headers);
+        httparse::ParserConfig::default()
+            .allow_spaces_after_header_name_in_responses(true)
+            .allow_obsolete_multiline_headers_in_responses(true)
+            .parse_response(&mut head, &bytes)
+            .map_err(|_| malformed("head", &bytes))?;
+        // A status below 200, such as 103 Early Hints, is followed by another response.
+        if let Some(status @ 200..) = head.code {
+            return read_body(input, method, status, &head);
+        }
+    }
+}
+
+fn read_body(
+    input: &mut dyn BufRead,
+    method: &str,
+    status: u16,
+    head: &httparse::Response<'_, '_>,
+) -> io::Result<Response> {
+    let find = |name: &str| {
+        let header = head.headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
+        Some(String::from_utf8_lossy(header.value))
+    };
+    let has = |name, word| {
+        find(name).is_some_and(|list| list.split(',').any(|item| item.trim().eq_ignore_ascii_case(word)))
+    };
+    let mut keeps_connection =
+        !has("connection", "close") && (head.version == Some(1) || has("connection", "keep-alive"));
+
+    let mut body = Vec::new();
+    match find("content-length") {
+        _ if method == "HEAD" || matches!(status, 204 | 304) => {}
+        _ if has("transfer-encoding", "chunked") => read_chunks(input, &mut body)?,
+        Some(length) => {
+            let length = length.parse().map_err(|_| malformed("Content-Length", length.as_bytes()))?;
+            read_data(input, length, &mut body)?;
+        }
+        None => {
+            input.take(MAX_BODY_BYTES as u64 + 1).read_to_end(&mut body)?;
+            keeps_connection = false;
+        }
+    }
+    let is_truncated = body.len() > MAX_BODY_BYTES;
+    body.truncate(MAX_BODY_BYTES);
+
+    let target = find("location").map(|target| format!(" to {target}")).unwrap_or_default();
+    Ok(Response {
+        status,
+        reason: format!("{}{target}", head.reason.unwrap_or_default()).replace(": ", " "),
+        // JSON needs six bytes for such a character, so a body of them would exceed the longest line of a client.
+        body: String::from_utf8_lossy(&body)
+            .replace(|c: char| c < ' ' && !c.is_ascii_whitespace(), "\u{fffd}"),
+        is_truncated,
+        keeps_connection: keeps_connection && !is_truncated,
+    })
+}
+
+fn read_chunks(input: &mut dyn BufRead, body: &mut Vec<u8>) -> io::Result<()> {
+    loop {
+        let mut line = Vec::new();
+        read_line(input, &mut line)?;
+        match httparse::parse_chunk_size(&line) {
+            _ if line.trim_ascii().is_empty() => return Err(malformed("chunk size", &line)),
+            Ok(httparse::Status::Complete((_, 0))) => return read_until_empty_line(input, &mut line),
+            Ok(httparse::Status::Complete((_, length))) => read_data(input, length, body)?,
+            Ok(httparse::Status::Partial) | Err(_) => return Err(malformed("chunk size", &line)),
+        }
+        if body.len() > MAX_BODY_BYTES {
+            return Ok(());
+        }
+
+        line.clear();
+        read_line(input, &mut line)?;
+        if line != b"\r\n" {
+            return Err(malformed("end of a chunk", &line));
+        }
+    }
+}
+
+/// Appends `length` bytes to a body, but stops one byte beyond its limit.
+fn read_data(input: &mut dyn BufRead, length: u64, body: &mut Vec<u8>) -> io::Result<()> {
+    let start = body.len();
+    body.resize(start + length.min((MAX_BODY_BYTES + 1 - start) as u64) as usize, 0);
+    input.read_exact(&mut body[start..])
+}
+
+fn read_until_empty_line(input: &mut dyn BufRead, lines: &mut Vec<u8>) -> io::Result<()> {
+    while !lines.ends_with(b"\n\r\n") && !lines.ends_with(b"\n\n") {
+        read_line(input, lines)?;
+    }
+    Ok(())
+}
+
+/// Appends a line with its end.
+fn read_line(input: &mut dyn BufRead, lines: &mut Vec<u8>) -> io::Result<()> {
+    let length = input.take((MAX_HEAD_BYTES - lines.len()) as u64).read_until(b'\n', lines)?;
+    if length > 0 && lines.ends_with(b"\n") {
+        Ok(())
+    } else if lines.len() == MAX_HEAD_BYTES {
+        Err(io::Error::other("the server sent more than 256 KiB of headers"))
+    } else {
+        Err(ErrorKind::UnexpectedEof.into())
+    }
+}
+
+fn malformed(part: &str, bytes: &[u8]) -> io::Error {
+    io::Error::other(format!("the server sent a malformed {part}: {}", shorten_line(bytes.trim_ascii())))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::BufReader;
+
+    use super::*;
+
+    const CHUNKED: &str = "HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n";
+
+    fn read(text: &str) -> io::Result<Response> {
+        read_response(&mut text.as_bytes(), "GET")
+    }
+
+    #[test]
+    fn a_response_is_read_to_its_end_in_any_pieces_and_each_shorter_one_is_an_error() {
+        for (method, text, body) in [
+            ("GET", "HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\nabé", "abé"),
+            (
+                "GET",
+                &format!("{CHUNKED}2;x=y\r\nab\r\nA\r\n0\r\n\r\n56789\r\n0\r\nSum: 1\r\n\r\n"),
+                "ab0\r\n\r\n56789",
+            ),
+            ("PUT", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204\r\n\r\n", ""),
+            ("HEAD", "HTTP/1.0 200 OK\nConnection: keep-alive\nContent-Length: 9\n\n", ""),
+        ] {
+            for length in 1..text.len() {
+                let twice = text.repeat(2);
+                let mut input = BufReader::with_capacity(length, twice.as_bytes());
+                let response = read_response(&mut input, method).unwrap();
+                assert_eq!((response.body.as_str(), response.keeps_connection), (body, true));
+                assert_eq!(io::read_to_string(input).unwrap(), text);
+                assert!(read_response(&mut &text.as_bytes()[..length], method).is_err(), "{length}: {text}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_connection_is_not_kept_if_the_server_will_close_it() {
+        for head in [
+            "1.1 200 OK",
+            "1.0 200 OK\r\nContent-Length: 1",
+            "1.1 200 OK\r\nContent-Length: 1\r\nConnection: close",
+        ] {
+            let response = read(&format!("HTTP/{head}\r\n\r\nx")).unwrap();
+            assert_eq!((response.body.as_str(), response.keeps_connection), ("x", false));
+        }
+    }
+
+    #[test]
+    fn a_long_body_is_cut_whatever_length_it_announces() {
+        let with_length = format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n", u64::MAX);
+        for head in ["HTTP/1.1 200 OK\r\n\r\n", &with_length, &format!("{CHUNKED}ffffffffffffffff\r\n")] {
+            let response = read(&(head.to_owned() + &"x".repeat(MAX_BODY_BYTES + 1))).unwrap();
+            assert!(
+                response.is_truncated && !response.keeps_connection && response.body.len() == MAX_BODY_BYTES
+            );
+        }
+    }
+
+    #[test]
+    fn what_is_not_http_is_quoted() {
+        for (text, words) in [
+            ("-ERR unknown command\r\n", "status line: -ERR unknown command"),
+            ("HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n", "Content-Length: -1"),
+            (&format!("{CHUNKED}1\r\nab\r\n0\r\n\r\n"), "end of a chunk: b"),
+            (&"x".repeat(2 * MAX_HEAD_BYTES), "KiB of headers"),
+        ] {
+            assert!(read(text).unwrap_err().to_string().ends_with(words), "{words}");
+        }
+    }
+}
