@@ -1,4 +1,4 @@
-"""A tiny store of names: PUT /NAME adds one, and GET / lists them. Replace it with your server."""
+"""A tiny store of names: PUT /names/NAME adds one, and GET /names lists them. Replace it with your server."""
 
 import json
 import os

@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use crate::program::{
     CommandOutput, TIMEOUT, TRACING, Workspace, assert_says, fixed_command, program, skip_without,
 };
-use crate::support::root;
 
 /// A system whose programs are the scripts that [`system`] writes.
 const FILE: &str = "name = 'toy'\nsettle = '1s'\ntime_limit = '2s'\nroles.db = { run = 'sh server.sh', ready = 'true' }\n\
@@ -300,12 +299,4 @@ fn test_checks_determinism() {
     workspace
         .write("client.sh", r#"echo >> count; while read -r _; do echo "{\"n\": $(wc -l < count)}"; done"#);
     assert_says(&run(&workspace, "test --check-determinism"), 3, &["NOT DETERMINISTIC"]);
-}
-
-#[test]
-fn the_check_of_the_guide_is_that_of_the_template() {
-    let read = |path| std::fs::read_to_string(root().join(path)).unwrap();
-    let guide = read("docs/guides/servers.md");
-    let (listing, _) = guide.split_once("```python\n").unwrap().1.split_once("```").unwrap();
-    assert!(read("template/system/check.py").ends_with(listing), "{listing}");
 }

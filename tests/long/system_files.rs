@@ -83,10 +83,10 @@ fn the_first_system_passes_until_its_sync_is_removed_and_its_failure_needs_no_op
     assert_says(
         &failure,
         1,
-        &["check: nothing-lost", "store crashes", "list → ", "was acknowledged, but is lost."],
+        &["check: nothing-lost", "store crashes", "GET /names", "was acknowledged, but is not in"],
     );
     assert!(failure.row("in CI").ends_with(&format!(" regress {}", failure.row("saved"))), "{failure:?}");
-    assert_says(&run(&workspace, "regress failures"), 1, &["but is lost"]);
+    assert_says(&run(&workspace, "regress failures"), 1, &["but is not in"]);
     workspace.write("server.py", right);
     assert_says(&run(&workspace, "regress failures --neighbours 1"), 0, &["PASS"]);
 }

@@ -14,7 +14,7 @@ macro_rules! files {
     };
 }
 
-const FILES: [(&str, &str); 5] = files!["rumormill.toml", "server.py", "client.py", "load.py", "check.py"];
+const FILES: [(&str, &str); 2] = files!["rumormill.toml", "server.py"];
 
 /// Writes the files into a new folder, or else into the working directory. Returns the next steps for the user.
 pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
@@ -32,7 +32,7 @@ pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
         }
     };
     Ok(format!(
-        "{FILE_NAME} is written, with a small server, a client, requests and a check in Python. Next steps:\n\n{change_folder}  \
+        "{FILE_NAME} is written, with a small web server in Python to test. Next steps:\n\n{change_folder}  \
          {program} test\n  \
          {program} hunt --for 1m\n"
     ))
