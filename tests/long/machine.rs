@@ -2,7 +2,7 @@
 //!
 //! Tests that try a change run in private namespaces, on mocks, so not even a defect lets them change the real machine.
 
-use crate::program::{CommandOutput, NAMESPACES, TRACING, Workspace, assert_says, skip_without};
+use crate::program::{CommandOutput, NAMESPACES, OTHER_USERS, TRACING, Workspace, assert_says, skip_without};
 use crate::program_disks::{self, fault, run_script, script_command};
 
 /// Returns a folder with a system whose two nodes run a script, and are ready when that has succeeded. `./calls` is machine_calls.c.
@@ -174,6 +174,33 @@ fn chroot_confines_paths_as_on_linux() {
     };
     assert_eq!(workspace.read("native"), "ENOENT ENOTDIR ok ok ok ok ENOENT ENOENT ok /sub\n");
     assert_says(&output, 0, &[&format!("db0: {}", workspace.read("native"))]);
+}
+
+/// The stock nginx listens on `[::]`, and the stock HAProxy calls `chroot`. Both then become other users.
+#[test]
+fn nginx_and_haproxy_serve_with_their_stock_configurations() {
+    if skip_without(&[OTHER_USERS, "nginx", "haproxy", "curl", TRACING]) {
+        return;
+    }
+    let system = r#"
+        time_limit = "1s"
+        settle = "0s"
+
+        [roles.web]
+        run = "nginx -g 'daemon off;'"
+
+        [roles.proxy]
+        after = ["web"]
+        run = "mkdir -p /run/haproxy; exec haproxy -Ws -f /etc/haproxy/haproxy.cfg -f site.cfg"
+
+        [checks]
+        page = { on = "proxy", run = "curl -fsSI proxy:8080" }
+    "#;
+    let workspace = Workspace::with("rumormill.toml", system);
+    // The stock file has no site, and a node has no syslog.
+    workspace.write("site.cfg", "global\nno log\nlisten site\nno log\nbind :8080\nserver web web:80\n");
+
+    assert_says(&workspace.shell(TEST), 0, &["200 OK", "server: nginx"]);
 }
 
 #[test]
