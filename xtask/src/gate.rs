@@ -45,7 +45,7 @@ pub enum Step {
     RealTime,
     /// Run programs in virtual time, in each language and with sockets.
     VirtualTime,
-    /// Test the examples of etcd, SQLite and the shop.
+    /// Test the examples of etcd, SQLite, the shop and the orders.
     Servers,
     /// Compare the simulated disk with ext4 in a loop device. This needs root.
     Disk,

@@ -69,23 +69,27 @@ fn check_simulator_is_shared(package: &Path) -> Result<(), String> {
 /// Checks that another build of the program gives the same digest for each scenario.
 fn compare_digests(other: &Path) -> Outcome {
     let scenarios = files(&["scenarios/*.json"])?;
-    for scenario in &scenarios {
-        let (ours, theirs) = (digest(&built("rumormill"), scenario)?, digest(other, scenario)?);
+    let mut commands = Vec::from_iter(scenarios.iter().map(|scenario| vec!["run", scenario]));
+    // Here each build also runs inside the simulation, as the HTTP client.
+    commands.push(vec!["test", "--system", "template/system", "--start-date", "2030-01-01"]);
+    for arguments in &commands {
+        let ours = digest(&built("rumormill"), arguments)?;
+        let theirs = digest(other, arguments)?;
         if ours != theirs {
             return Err(format!(
-                "{scenario}: the digest is {ours} with the optimiser, and {theirs} without it"
+                "{arguments:?}: the digest is {ours} with the optimiser, and {theirs} without it"
             ));
         }
     }
-    Ok(format!("{} scenarios have the same digest in both builds\n", scenarios.len()))
+    Ok(format!("{} scenarios and one system have the same digest in both builds\n", scenarios.len()))
 }
 
-fn digest(program: &Path, scenario: &str) -> Outcome {
-    let report = output(background(program).args(["run", scenario, "--json"]))?;
+fn digest(program: &Path, arguments: &[&str]) -> Outcome {
+    let report = output(background(program).args(arguments).arg("--json"))?;
     let report: serde_json::Value =
-        serde_json::from_str(&report).map_err(|error| format!("{scenario}: {error}"))?;
+        serde_json::from_str(&report).map_err(|error| format!("{arguments:?}: {error}"))?;
     report["digest"]
         .as_str()
         .map(str::to_owned)
-        .ok_or_else(|| format!("{scenario}: the report has no digest"))
+        .ok_or_else(|| format!("{arguments:?}: the report has no digest"))
 }

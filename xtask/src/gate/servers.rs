@@ -1,4 +1,4 @@
-//! The step that tests the examples of etcd, SQLite and the shop: each passes as it is, and fails with an unsafe setting or a bug.
+//! The step that tests the examples of etcd, SQLite, the shop and the orders: each passes as it is, and fails with an unsafe setting or a bug.
 
 use super::{Outcome, built, command};
 use crate::root;
@@ -8,6 +8,7 @@ const ETCD: &str = "-w lin-kv --server $0/etcd/server.sh --ready 'etcdctl endpoi
 const SQLITE: &str =
     "-w g-set --client $0/sqlite/client.py --time-limit 3 --settle 1 --nemesis crash --nemesis-interval 0.5";
 const SHOP: &str = "run $0/../systems/shop/double-charge.json --system $0/../systems/shop/rumormill.toml";
+const ORDERS: &str = "run $0/../systems/orders/lost-order.json --system $0/../systems/orders/rumormill.toml";
 
 pub(super) fn test_examples() -> Outcome {
     let (etcd, sqlite) = rayon::join(
@@ -26,7 +27,9 @@ pub(super) fn test_examples() -> Outcome {
     );
     let (fixed_shop, broken_shop) =
         rayon::join(|| run(SHOP, 0), || run(&format!("{SHOP} --env BUG=retry"), 1));
-    Ok([etcd?, sqlite?, fixed_shop?, broken_shop?].concat())
+    let (fixed_orders, broken_orders) =
+        rayon::join(|| run(ORDERS, 0), || run(&format!("{ORDERS} --env BUG=claim"), 1));
+    Ok([etcd?, sqlite?, fixed_shop?, broken_shop?, fixed_orders?, broken_orders?].concat())
 }
 
 fn test(options: &str, seeds: &str, exit_code: i32) -> Outcome {
