@@ -31,6 +31,7 @@ mod values;
 
 pub(crate) use check::{Check, Demand};
 pub(crate) use file::{FILE_NAME, schema};
+pub(crate) use load::find_written_id;
 pub(crate) use values::{Pattern, Scalar};
 
 use file::SystemFile;

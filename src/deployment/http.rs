@@ -23,6 +23,7 @@ const NO_RESPONSE: &str = "no HTTP response: ";
 
 /// A request for the built-in client.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(crate) struct HttpRequest {
     /// What similar requests have in common, such as "PUT /names/$ID".
     #[serde(rename = "type")]
@@ -41,9 +42,12 @@ pub(crate) struct HttpRequest {
     /// The value of `$KEY`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) key: Option<serde_json::Value>,
+    /// Tells it from a request that a user's load has printed for a user's client, which may have the same fields.
+    #[serde(rename = "http", default)]
+    pub(crate) is_marked: bool,
 }
 
-/// A response with a status from 200 to 299.
+/// A response that counts as a success.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename = "http_ok")]
 pub(crate) struct HttpResponse {
@@ -66,7 +70,7 @@ pub(crate) enum HttpError {
 impl HttpRequest {
     /// Returns `None` if the JSON is another kind of request.
     pub(crate) fn from_json(json: &str) -> Option<HttpRequest> {
-        serde_json::from_str(json).ok()
+        serde_json::from_str::<HttpRequest>(json).ok().filter(|request| request.is_marked)
     }
 
     pub(crate) fn to_json(&self) -> String {
@@ -79,6 +83,11 @@ impl HttpRequest {
             && self.path == other.path
             && self.body == other.body
             && self.key == other.key
+    }
+
+    /// Returns the id if neither the path nor the body has it.
+    pub(crate) fn id_only_in_header(&self) -> Option<&str> {
+        self.id.as_deref().filter(|id| !self.path.contains(id) && !self.body.contains(id))
     }
 
     /// Checks that the request can be sent.
@@ -94,10 +103,11 @@ impl HttpRequest {
     }
 }
 
-/// Writes the request like a template.
+/// Writes the request like a template, and adds its id if that would not show.
 impl fmt::Display for HttpRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(format!("{} {} {}", self.method, self.path, to_one_line(&self.body)).trim_end())
+        let id = self.id_only_in_header().map(|id| format!(" ({id})")).unwrap_or_default();
+        f.write_str(format!("{} {}{id} {}", self.method, self.path, to_one_line(&self.body)).trim_end())
     }
 }
 

@@ -1,11 +1,14 @@
 //! Makes the HTTP requests of a run from templates, or from what a command has printed. It knows neither their times nor their nodes.
 
+use std::sync::LazyLock;
+
+use regex_lite::{NoExpand, Regex};
 use serde_json::value::RawValue;
 
 use super::http::{HttpRequest, is_write};
-use super::templates::{RequestId, RequestTemplate, Values, Variable, is_generated_id};
-use super::{Clients, Deployment};
-use crate::base::hash::IndexMap;
+use super::templates::{RequestId, RequestTemplate, Values, Variable};
+use super::{Check, Clients, Deployment};
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::rng::Key;
 
 /// Number of values of `$KEY`, unless the file sets it.
@@ -13,6 +16,10 @@ const DEFAULT_KEY_COUNT: u64 = 5;
 
 /// The fields that a command may print for a request, besides `final`.
 const FIELDS: [&str; 7] = ["method", "path", "body", "headers", "id", "key", "type"];
+
+/// Matches the only variable in what a command prints. Any other dollar sign there is data.
+static ID_VARIABLE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\$ID\b|\$\{ID\}").expect("the expression is valid"));
 
 impl Clients {
     pub(super) fn key_count(&self) -> u64 {
@@ -23,30 +30,19 @@ impl Clients {
         self.headers.values().any(|value| value.has(variable))
     }
 
-    /// Returns the id that a request stores, if it is a write of the type `of`, or of any type. The request is JSON for any client.
-    pub(crate) fn find_written_id(&self, request: &str, of: Option<&str>) -> Option<String> {
-        let fields: serde_json::Value = serde_json::from_str(request).ok()?;
-        let id = fields["id"].as_str().filter(|id| !id.is_empty())?;
-        let stores_id = |http: HttpRequest| {
-            // A header gives each request an id, also one that stores none.
-            let is_only_in_header = is_generated_id(id) && !http.path.contains(id) && !http.body.contains(id);
-            is_write(&http.method) && !(is_only_in_header && self.has_id_in_write(of))
-        };
-        (of.is_none_or(|kind| fields["type"] == kind)
-            && HttpRequest::from_json(request).is_none_or(stores_id))
-        .then(|| id.to_owned())
-    }
-
-    /// Returns whether writes of the type `of`, or of any type, have `$ID` in their path or body, and not only in a header.
-    ///
-    /// The answer must not depend on the requests of a run, because shrinking removes some. So for a command it depends on `of` alone.
-    fn has_id_in_write(&self, of: Option<&str>) -> bool {
-        if self.send.is_empty() {
-            return of.is_none();
+    /// Completes the requests that a scenario lists. They may be written by hand, or saved before a header had `$ID`.
+    pub(crate) fn complete_listed(&self, requests: &mut [HttpRequest]) {
+        let taken = IndexSet::from_iter(requests.iter().filter_map(|request| request.id.clone()));
+        let mut free = (0..).map(|index| RequestId::Load(index).to_string()).filter(|id| !taken.contains(id));
+        for request in requests {
+            request.is_marked = true;
+            if request.id.is_none() && self.has_in_headers(Variable::Id) {
+                request.id = free.next();
+            }
+            if self.has_in_headers(Variable::Key) {
+                request.key.get_or_insert(1.into());
+            }
         }
-        self.send.iter().any(|template| {
-            template.is_write() && template.has(Variable::Id) && of.is_none_or(|kind| kind == template.kind())
-        })
     }
 
     /// Returns the first `count` requests of `send` for a seed. Each template comes once before any is drawn, so that a short load has all.
@@ -95,7 +91,7 @@ impl Clients {
     ) -> Result<HttpRequest, String> {
         let advice =
             r#"print a request such as {"method": "POST", "path": "/orders", "body": {"key": "$ID"}}"#;
-        let mut object = serde_json::json!({ "type": "" });
+        let mut object = serde_json::json!({ "type": "", "http": true });
         for (name, value) in fields.iter().filter(|(_, value)| value.get() != "null") {
             if !FIELDS.contains(&name.as_str()) {
                 return Err(format!(
@@ -117,14 +113,25 @@ impl Clients {
         let id = request.id.clone().unwrap_or_else(|| id.to_string());
         let mut needs_id = self.has_in_headers(Variable::Id);
         for text in [&mut request.path, &mut request.body].into_iter().chain(request.headers.values_mut()) {
-            needs_id |= text.contains("$ID");
-            *text = text.replace("$ID", &id);
+            needs_id |= ID_VARIABLE.is_match(text);
+            *text = ID_VARIABLE.replace_all(text, NoExpand(&id)).into_owned();
         }
         if needs_id {
             request.id = Some(id);
         }
+        if request.key.is_none() && self.has_in_headers(Variable::Key) {
+            return Err("a header has $KEY, so print the field `key`, too".to_owned());
+        }
         request.validate().map(|()| request)
     }
+}
+
+/// Returns the id that a request stores, if it is a write of the type `of`, or of any type. The request is JSON for any client.
+pub(crate) fn find_written_id(request: &str, of: Option<&str>) -> Option<String> {
+    let fields: serde_json::Value = serde_json::from_str(request).ok()?;
+    let id = fields["id"].as_str().filter(|id| !id.is_empty())?;
+    let may_store = HttpRequest::from_json(request).is_none_or(|http| is_write(&http.method));
+    (may_store && of.is_none_or(|kind| fields["type"] == kind)).then(|| id.to_owned())
 }
 
 /// Returns a path without its query, and with a star for each segment that has a digit.
@@ -135,13 +142,12 @@ fn to_route(path: &str) -> String {
 }
 
 impl Deployment {
-    /// Returns whether a check reads the response to a final request, which is given as JSON.
-    pub(crate) fn is_read_of_check(&self, request: &str) -> bool {
-        let Some(request) = HttpRequest::from_json(request) else { return false };
-        let templates = self.checks.values().filter_map(|check| check.request());
-        templates
-            .flat_map(|template| self.clients.expand_final(template, 0))
-            .any(|read| read.is_same_as(&request))
+    /// Returns the first check that reads the response to a final request, which is given as JSON.
+    pub(crate) fn find_reader(&self, request: &str) -> Option<&Check> {
+        let request = HttpRequest::from_json(request)?;
+        let is_sent =
+            |template| self.clients.expand_final(template, 0).iter().any(|read| read.is_same_as(&request));
+        self.checks.values().find(|check| check.request().is_some_and(is_sent))
     }
 
     /// Returns the requests whose responses the checks read, except for those that `finals` has. That list is JSON.

@@ -3,6 +3,7 @@
 //! This module does not decide which requests a run has.
 
 use std::fmt;
+use std::ops::Range;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,10 +14,16 @@ use crate::base::text::truncate_chars;
 /// Maximum length of an unknown variable in an error, in characters.
 const MAX_NAME_CHARS: usize = 40;
 
+/// The number in the id of the first final request. No load has that many requests.
+const FIRST_FINAL_ID: usize = 50_000;
+
+/// The numbers in the ids of probes.
+const PROBE_IDS: Range<usize> = 90_000..100_000;
+
 /// The value of `$ID`. All ids have the same length, so none is a part of another.
 #[derive(Clone, Copy)]
 pub(crate) enum RequestId {
-    /// The request of the load with this index, which is below 50,000.
+    /// The request of the load with this index.
     Load(usize),
     /// The final request with this index.
     Final(usize),
@@ -66,8 +73,8 @@ impl fmt::Display for RequestId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let number = match self {
             RequestId::Load(index) => *index,
-            RequestId::Final(index) => 50_000 + index,
-            RequestId::Probe(position) => 90_000 + position % 10_000,
+            RequestId::Final(index) => FIRST_FINAL_ID + index,
+            RequestId::Probe(position) => PROBE_IDS.start + position % PROBE_IDS.len(),
         };
         write!(f, "id{number:05}")
     }
@@ -218,6 +225,7 @@ impl RequestTemplate {
             method: self.method.clone(),
             path: self.path.fill(values),
             body: self.body.fill(values),
+            is_marked: true,
             ..HttpRequest::default()
         }
     }

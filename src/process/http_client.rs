@@ -17,7 +17,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
 use crate::base::time::Span;
-use crate::deployment::Clients;
+use crate::deployment::Deployment;
 use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_write, to_one_line, validate_header};
 use crate::deployment::templates::TextTemplate;
 use crate::node::ErrorCode;
@@ -46,6 +46,8 @@ pub(crate) struct HttpClient {
     host: String,
     port: u16,
     retries: u32,
+    /// Whether the node may pass requests on to another role.
+    may_be_proxy: bool,
     /// The time for all attempts at a request.
     timeout: Duration,
     headers: IndexMap<String, TextTemplate>,
@@ -61,11 +63,13 @@ struct FailedAttempt {
 
 impl HttpClient {
     /// Returns the program of a client that talks to `node`, or `None` if the clients are the user's own.
-    pub(super) fn to_program(clients: &Clients, node: NodeId, timeout: Span) -> Option<Program> {
+    pub(super) fn to_program(deployment: &Deployment, node: NodeId, timeout: Span) -> Option<Program> {
+        let clients = &deployment.clients;
         let client = HttpClient {
             host: node.to_string(),
             port: clients.http?,
             retries: clients.retries,
+            may_be_proxy: deployment.roles.len() > 1,
             timeout: Duration::from_nanos(timeout.as_nanos()),
             headers: clients.headers.clone(),
             connection: None,
@@ -210,7 +214,10 @@ impl HttpClient {
     /// Returns whether a proxy may have repeated the request after it had its effect, and the status may refer to the repetition.
     fn may_answer_duplicate(&self, request: &HttpRequest, status: u16) -> bool {
         match status {
-            409 | 412 => self.retries > 0 || matches!(request.method.as_str(), "PUT" | "DELETE"),
+            // With `retries`, the user has said that any request may be repeated.
+            409 | 412 => {
+                (self.may_be_proxy && self.retries > 0) || matches!(request.method.as_str(), "PUT" | "DELETE")
+            }
             404 | 410 => request.method == "DELETE",
             _ => false,
         }

@@ -99,7 +99,9 @@ impl Workload for Requests {
     }
 
     fn describe_response(response: &AnyBody) -> Option<String> {
-        if let Ok(response) = serde_json::from_str::<HttpResponse>(&response.0.text) {
+        if response.0.text.contains("\"http_ok\"")
+            && let Ok(response) = serde_json::from_str::<HttpResponse>(&response.0.text)
+        {
             return Some(shorten(&response));
         }
         let text = describe_payload(response, MAX_TEXT_CHARS);

@@ -206,7 +206,8 @@ fn the_built_in_client_gives_each_behaviour_its_verdict() {
     let mut wrong_reports = Vec::new();
     for (behaviour, nature) in BEHAVIOURS {
         let mut cells = list_cells(behaviour, *nature);
-        cells.retain(|cell| cell.load == HTTP_LOAD);
+        // The other tests draw from all cells. These are the cheap ones.
+        cells.retain(|cell| cell.load == HTTP_LOAD && cell.node_count <= 2 && cell.command == COMMANDS[0]);
         wrong_reports
             .extend(cells[stream.below(cells.len() as u64) as usize].find_wrong_report(stream.below(1000)));
     }
@@ -215,9 +216,13 @@ fn the_built_in_client_gives_each_behaviour_its_verdict() {
 
 #[test]
 fn once_in_reads_each_node() {
-    let Some(workspace) = system("forgetful", "2", 3, HTTP_LOAD) else { return };
-    let output = run_with_kill(&workspace, "1s", "");
-    assert!(output.contains("but is not in `GET /set` on app2"), "{}", output.stdout);
+    for (behaviour, words) in
+        [("forgetful", "but is not in `GET /set` on app2"), ("refusing", "does not cover app2")]
+    {
+        let Some(workspace) = system(behaviour, "2", 3, HTTP_LOAD) else { return };
+        let output = run_with_kill(&workspace, "1s", "");
+        assert!(output.contains(words), "{}", output.stdout);
+    }
 }
 
 #[test]

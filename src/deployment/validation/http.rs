@@ -2,7 +2,7 @@
 
 use super::{Validation, require};
 use crate::deployment::http::validate_header;
-use crate::deployment::templates::{RequestTemplate, Variable};
+use crate::deployment::templates::{RequestTemplate, Variable, looks_like_request};
 use crate::deployment::{Check, Demand, Deployment};
 use crate::scenario::document::ScenarioError;
 
@@ -117,6 +117,12 @@ impl Deployment {
             )?;
             self.validate_template(template, path)?;
         }
+        let is_bare_request = check.command().is_some_and(|command| looks_like_request(command));
+        require(
+            clients.http.is_none() || !is_bare_request,
+            path,
+            "a request alone checks nothing; add `prints`, or move it to `once_in` or to `clients.final`",
+        )?;
         let Demand::OnceIn { of } = &check.demand else { return Ok(()) };
         require(
             clients.has_load(),
@@ -135,6 +141,13 @@ impl Deployment {
             !kinds.is_empty(),
             path,
             "`once_in` has no id to look for; write $ID in a POST, PUT or PATCH of `clients.send`",
+        )?;
+        let named_count =
+            clients.send.iter().filter(has_id).filter(|template| template.has(Variable::Id)).count();
+        require(
+            of.is_some() || named_count == 0 || named_count == kinds.len(),
+            path,
+            "some writes have $ID only in a header, and may not store it; name the writes of this check, as in of = \"POST /orders\"",
         )?;
         match of {
             Some(kind) if !kinds.contains(kind) => {

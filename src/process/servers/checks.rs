@@ -44,6 +44,9 @@ const CITE: &str = "cite";
 const CHECKSUMS_OF_NOTHING: [&str; 5] =
     ["d41d8cd98f00", "da39a3ee5e6b", "e3b0c44298fc", "cf83e1357eef", "4294967295 0"];
 
+/// Words with which a program in a pipe says on stderr that it has failed.
+const ERROR_WORDS: [&str; 5] = ["error", "fatal", "failed", "refused", "no such"];
+
 /// How far the checks of a run have got.
 #[derive(Default)]
 pub(super) struct Checks {
@@ -157,7 +160,8 @@ impl Servers {
             }
             self.checks.waits_until = deadline.min(now + now.since(first_begun).max(FIRST_COMPARISON_DELAY));
         } else {
-            let mut doubt = explain_empty_pass(check, &results);
+            let mut doubt =
+                explain_empty_pass(check, &results).map(|words| format!("may prove nothing: {words}"));
             for (host, end) in &results {
                 match self.judge_listings(name, check, &[Listing::of_command(*host, end)], history) {
                     Ok(other) => doubt = doubt.or(other),
@@ -174,10 +178,10 @@ impl Servers {
         CheckProgress::Waits(now)
     }
 
-    /// Goes on to the next check. `doubt` says why this one could not have failed.
+    /// Goes on to the next check. `doubt` says why this one proves little, in words that follow its name.
     fn pass_check(&mut self, name: &'static String, doubt: Option<String>) {
         if let Some(words) = doubt {
-            let text = format!("the check {} may prove nothing: {words}", printable(name));
+            let text = format!("the check {} {words}", printable(name));
             self.run.check_warnings.push((text, WarningKind::about(WarningTopic::LeftOut, name)));
         }
         self.run.incidents.passed_checks.push(name);
@@ -362,8 +366,9 @@ fn explain_empty_pass(check: &Check, results: &[(NodeId, TaskEnd)]) -> Option<St
             quote(line)
         ));
     }
+    let is_error = |line: &&String| ERROR_WORDS.iter().any(|word| line.to_lowercase().contains(word));
     if matches!(check.demand, Demand::Prints(_))
-        && let Some(line) = results.iter().find_map(|(_, end)| Some(&end.stderr[find_error(&end.stderr)?]))
+        && let Some(line) = results.iter().flat_map(|(_, end)| &end.stderr).find(is_error)
     {
         return Some(format!("it printed what it should, but stderr has {}", quote(line)));
     }

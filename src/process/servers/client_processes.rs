@@ -84,7 +84,7 @@ impl Servers {
     fn spawn_client(&mut self, index: usize, clocks: ClockReading) -> Result<ClientProcess, StartError> {
         let (pool, client) = (self.machines.pool, &self.clients[index]);
         let mut invocation = pool.invocation.clone();
-        match HttpClient::to_program(&self.deployment.clients, client.node, self.timeout) {
+        match HttpClient::to_program(self.deployment, client.node, self.timeout) {
             Some(program) => invocation.program = program,
             None => {
                 let script = self.scripts.for_client(self.client_kind, client.number, client.node);

@@ -372,7 +372,9 @@ impl Servers {
                 [] if traced.tracer.is_reading_stdin() => {
                     "waited for the next request without a response to this one; print one line for each request, and flush stdout".to_owned()
                 }
-[] if self.deployment.clients.http.is_some() => format!("got no HTTP response within {}", format_span(self.timeout)),
+                [] if self.deployment.clients.http.is_some() => {
+                    format!("got no HTTP response within {}", format_span(self.timeout))
+                }
                 [] => format!("printed no response within {} (--timeout)", format_span(self.timeout)),
                 output => format!("printed {} without an end of line", shorten_line(output)),
             };

@@ -6,14 +6,15 @@ use rumormill_core::internal::ProblemKind;
 
 use super::Servers;
 use super::host_shell::SPARE_HOST;
-use super::once_in::{Mismatch, Writes};
+use super::once_in::Writes;
 use super::tasks::TaskEnd;
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, to_one_line};
 use crate::deployment::templates::RequestTemplate;
-use crate::deployment::{Check, Demand};
+use crate::deployment::{Check, Demand, Deployment};
+use crate::node::Rejection;
 use crate::process::Body;
 use crate::process::line::{shorten, type_tag};
 use crate::process::violations::ViolationKind;
@@ -22,6 +23,9 @@ use crate::workload::{Entry, Outcome, Phase, Problem, Reason};
 
 /// Number of writes that must fail before the first fault to show that the test is set up wrongly.
 const MIN_EARLY_FAILURES: usize = 3;
+
+/// Maximum number of writes that may all fail in a shrunk run.
+const MAX_FAILED_WRITES: usize = 20;
 
 /// What a check has read.
 pub(super) struct Listing {
@@ -34,6 +38,17 @@ pub(super) struct Listing {
     /// The node on which the command has run.
     node: Option<NodeId>,
     is_truncated: bool,
+    /// Why another node has answered than the one that was asked.
+    doubt: Option<String>,
+}
+
+/// An output that is not what its check demands.
+pub(super) struct Mismatch {
+    pub(super) text: String,
+    /// Words that are the same for the same mismatch in another run.
+    pub(super) identity: &'static str,
+    /// The positions in the history of the operations that show it.
+    pub(super) cited: Vec<usize>,
 }
 
 impl Listing {
@@ -46,6 +61,7 @@ impl Listing {
             reads: Vec::new(),
             node,
             is_truncated: false,
+            doubt: None,
         }
     }
 
@@ -80,6 +96,23 @@ fn list_lines(text: &str) -> Vec<&str> {
     text.lines().map(str::trim).filter(|line| !line.is_empty()).collect()
 }
 
+/// Turns the error of a final request into an empty listing, if `once_in` has asked for a key that the server does not know.
+pub(super) fn accept_unknown_key(
+    deployment: &Deployment,
+    request: &Body,
+    error: Rejection,
+) -> Result<Body, Rejection> {
+    if let Some(status @ (404 | 410)) = HttpError::of(&request.text, &error).and_then(|error| error.status())
+        && let Some(check) = deployment.find_reader(&request.text)
+        && matches!(check.demand, Demand::OnceIn { .. })
+        && HttpRequest::from_json(&request.text).is_some_and(|request| request.key.is_some())
+    {
+        let response = HttpResponse { status, body: String::new(), is_truncated: false };
+        return Ok(Body::new(serde_json::to_string(&response).expect("a response is JSON")));
+    }
+    Err(error)
+}
+
 impl Servers {
     /// Returns what each node has answered to the final requests of a template, or `None` if one of those has not succeeded.
     pub(super) fn list_responses(
@@ -97,6 +130,14 @@ impl Servers {
             if asked.len() > 1 {
                 listing.name += &format!(" on {}", served[listing.reads[0]].node);
             }
+            if listing.reads.iter().any(|read| served[*read].node != *node)
+                && let Some((_, failure)) = self.outcomes.last_failures.get(node)
+            {
+                listing.doubt = Some(printable(&format!(
+                    "does not cover {node}, which did not serve `{}`: {failure}",
+                    shorten(&template.kind())
+                )));
+            }
             listings.push(listing);
         }
         (!listings.is_empty()).then_some(listings)
@@ -109,8 +150,14 @@ impl Servers {
         history: &[Entry<Body, Body>],
     ) -> Option<Listing> {
         let name = format!("`{}`", shorten(&template.kind()));
-        let mut listing =
-            Listing { name, outputs: Vec::new(), reads: Vec::new(), node: None, is_truncated: false };
+        let mut listing = Listing {
+            name,
+            outputs: Vec::new(),
+            reads: Vec::new(),
+            node: None,
+            is_truncated: false,
+            doubt: None,
+        };
         for read in self.deployment.clients.expand_final(template, 0) {
             let position = history.iter().rposition(|entry| {
                 entry.phase == Phase::Final
@@ -130,7 +177,8 @@ impl Servers {
         Some(listing)
     }
 
-    /// Fails unless each listing is what the check with this name demands. Otherwise says why the pass proves little, if it does.
+    /// Fails unless each listing is what the check with this name demands. Otherwise says why the pass proves little, if it
+    /// does, in words that follow the name.
     pub(super) fn judge_listings(
         &self,
         name: &str,
@@ -138,9 +186,9 @@ impl Servers {
         listings: &[Listing],
         history: &[Entry<Body, Body>],
     ) -> Result<Option<String>, Box<CheckFailure>> {
-        listings
-            .iter()
-            .try_fold(None, |doubt, listing| Ok(doubt.or(self.judge_listing(name, check, listing, history)?)))
+        listings.iter().try_fold(None, |doubt, listing| {
+            Ok(doubt.or(self.judge_listing(name, check, listing, history)?).or(listing.doubt.clone()))
+        })
     }
 
     fn judge_listing(
@@ -195,7 +243,7 @@ impl Servers {
             let due = if is_late { write.completed.at + self.settle } else { write.completed.at };
             due <= read.invoked.at
         };
-        let writes = Writes::new(history, &self.deployment.clients, of, &is_due);
+        let writes = Writes::new(history, of, &is_due);
         if let Some(mut mismatch) = writes.find_mismatch(&listing.outputs, &listing.name) {
             let key_at = |position: usize| HttpRequest::from_json(&history[position].request.text)?.key;
             let same_key = listing.reads.iter().find(|read| key_at(**read) == key_at(mismatch.cited[0]));
@@ -208,7 +256,11 @@ impl Servers {
             return Ok(None);
         }
         let words = describe_missing_writes(&entries);
-        if self.may_lack_writes(&entries) { Ok(Some(printable(&words))) } else { Err(to_unknown(words)) }
+        if self.may_lack_writes(&entries) {
+            Ok(Some(format!("may prove nothing: {}", printable(&words))))
+        } else {
+            Err(to_unknown(words))
+        }
     }
 
     /// Returns whether a test that is set up correctly may have only these writes, of which none was acknowledged in time.
@@ -225,6 +277,7 @@ impl Servers {
             Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => false,
         };
         self.checks.is_load_shrunk
+            && writes.len() <= MAX_FAILED_WRITES
             && writes.iter().filter(is_early).count() < MIN_EARLY_FAILURES
             && !writes.iter().any(has_no_route)
     }

@@ -2,8 +2,9 @@
 //!
 //! This module sees a history and a text. It does not know where that text comes from.
 
+use super::demands::Mismatch;
 use crate::base::hash::IndexMap;
-use crate::deployment::Clients;
+use crate::deployment::find_written_id;
 use crate::deployment::http::HttpRequest;
 use crate::process::Body;
 use crate::process::line::{shorten, type_tag};
@@ -43,20 +44,10 @@ enum Flaw {
     Unexpected,
 }
 
-/// An output that is not what its check demands.
-pub(super) struct Mismatch {
-    pub(super) text: String,
-    /// Words that are the same for the same mismatch in another run.
-    pub(super) identity: &'static str,
-    /// The positions in the history of the operations that show it.
-    pub(super) cited: Vec<usize>,
-}
-
 impl Writes {
     /// Lists the writes of the type `of`, or of all types. `is_due` says whether an acknowledged one came early enough for the listing.
     pub(super) fn new(
         history: &[Entry<Body, Body>],
-        clients: &Clients,
         of: Option<&str>,
         is_due: &dyn Fn(&Entry<Body, Body>) -> bool,
     ) -> Writes {
@@ -75,7 +66,7 @@ impl Writes {
             {
                 deleted.extend(request.id);
             }
-            if let Some(id) = clients.find_written_id(json, of)
+            if let Some(id) = find_written_id(json, of)
                 && writes.get(&id).is_none_or(|earlier| earlier.effect < effect)
             {
                 let kind = type_tag(json);

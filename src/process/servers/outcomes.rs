@@ -67,7 +67,7 @@ pub(super) struct Outcomes {
     /// For each type of request, the number of its failures and the first one.
     failures: IndexMap<String, (u64, FailedRequest)>,
     /// The last failure of the clients of each node.
-    last_failures: IndexMap<NodeId, (Time, String)>,
+    pub(super) last_failures: IndexMap<NodeId, (Time, String)>,
     exit_count: u64,
     first_exit: String,
     /// The number of servers that a role has let end with an error, for good or without a fault, and the first of them.

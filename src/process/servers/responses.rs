@@ -4,6 +4,7 @@ use rumormill_core::internal::{LineKind, ProcessEnd, describes_state};
 
 use super::client_processes::ClientProcess;
 use super::clients::Client;
+use super::demands::accept_unknown_key;
 use super::scripts::advise_on_shell_status;
 use super::tasks::without_byte_order_mark;
 use super::{Servers, write_to_log};
@@ -70,6 +71,12 @@ impl Servers {
         };
         let parsed = match client.request.as_ref().filter(|request| request.is_written) {
             Some(request) => parse_client_line(judge, &request.body, line)
+                .map(|result| match result {
+                    Err(error) if request.is_final => {
+                        accept_unknown_key(self.deployment, &request.body, error)
+                    }
+                    result => result,
+                })
                 .map(|result| (type_tag(&request.body.text), result)),
             None => Err(format!(
                 "printed a line although it had no request: {}; print exactly one line for each request, and write logs to stderr",

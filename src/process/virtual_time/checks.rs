@@ -32,7 +32,7 @@ pub(super) fn aim_final_requests(
         finals
             .iter()
             .map(|(_, request)| request.clone())
-            .filter(|request| deployment.is_read_of_check(request)),
+            .filter(|request| deployment.find_reader(request).is_some()),
     );
     for other in
         served.iter().filter(|other| **other != node && !down.contains(**other)).take(MAX_FURTHER_READERS)

@@ -11,7 +11,7 @@ use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::deployment::http::HttpRequest;
 use crate::deployment::templates::RequestId;
-use crate::deployment::{Clients, Demand, Deployment, REQUESTS, UPGRADE};
+use crate::deployment::{Clients, Demand, Deployment, REQUESTS, UPGRADE, find_written_id};
 use crate::process::line::shorten_line;
 use crate::run::Protocol;
 use crate::scenario::document::{Document, Raw, ScenarioError};
@@ -41,6 +41,9 @@ pub(super) fn resolve(
         scenario.faults.extend(faults.map(|fault| Fault { at: fault.at + scenario.warmup, ..fault }));
     }
     if scenario.operations.is_some() {
+        if deployment.clients.http.is_some() {
+            complete_listed_requests(&mut scenario, &deployment.clients);
+        }
         add_reads_of_checks(&mut scenario, deployment);
         return (scenario, None);
     }
@@ -128,9 +131,7 @@ fn list_requests(
 fn require_writes(deployment: &Deployment, requests: &[Raw]) -> Result<(), PreparationError> {
     for (name, check) in &deployment.checks {
         if let Demand::OnceIn { of } = &check.demand
-            && requests
-                .iter()
-                .all(|request| deployment.clients.find_written_id(&request.0, of.as_deref()).is_none())
+            && requests.iter().all(|request| find_written_id(&request.0, of.as_deref()).is_none())
         {
             let text = format!(
                 "clients.requests printed no write with an `id` that the check {name} could look for; add that field as a text, or correct `of`"
@@ -139,6 +140,18 @@ fn require_writes(deployment: &Deployment, requests: &[Raw]) -> Result<(), Prepa
         }
     }
     Ok(())
+}
+
+/// Gives the requests of a scenario what the built-in client needs with the present headers.
+fn complete_listed_requests(scenario: &mut Scenario, clients: &Clients) {
+    let load = scenario.operations.iter_mut().flatten().map(|operation| &mut operation.request);
+    let listed = load.chain(scenario.system.iter_mut().flat_map(|system| &mut system.final_requests));
+    let (mut requests, places): (Vec<HttpRequest>, Vec<&mut Raw>) =
+        listed.filter_map(|raw| Some((serde_json::from_str::<HttpRequest>(&raw.0).ok()?, raw))).unzip();
+    clients.complete_listed(&mut requests);
+    for (request, place) in requests.iter().zip(places) {
+        *place = to_raw(request);
+    }
 }
 
 /// Adds the final requests that the checks read, unless the scenario has them.
@@ -153,7 +166,7 @@ fn add_reads_of_checks(scenario: &mut Scenario, deployment: &Deployment) {
 }
 
 fn to_raw(request: &HttpRequest) -> Raw {
-    to_saved_form(&request.to_json()).expect("a template gives only texts and numbers")
+    to_saved_form(&request.to_json()).expect("the request comes from a template or a scenario")
 }
 
 /// Returns a request as it is read from a scenario. A saved scenario must give a client the same bytes, and must be readable.
@@ -234,7 +247,7 @@ fn check_http_requests(scenario: &Scenario) -> Result<(), ScenarioError> {
         ));
     }
     let check = |request: &Raw| {
-        let request: HttpRequest = serde_json::from_str(&request.0).map_err(|_| "the system file has `clients.http`, so a request needs the texts `type`, `method` and `path`; `body` and `id` are texts, too")?;
+        let request: HttpRequest = serde_json::from_str(&request.0).map_err(|_| "the system file has `clients.http`, so a request needs the texts `type`, `method` and `path`; it may also have `body`, `headers`, `id` and `key`")?;
         request.validate()
     };
     for (index, operation) in scenario.operations.iter().flatten().enumerate() {

@@ -65,7 +65,7 @@ fn a_request_fails_only_if_no_attempt_can_have_had_an_effect() {
         ("POST /400/201", "fail 400"),
         ("POST /429/400", "fail 400"),
         ("POST /drop/400", "info 400"),
-        ("POST /409", "info 409"),
+        ("POST /409", "fail 409"),
     ];
     for (retries, rows) in [(0, &without_retries[..]), (2, &with_retries)] {
         let send = Vec::from_iter(rows.iter().map(|(request, _)| format!("{request} $ID")));
@@ -102,7 +102,7 @@ fn templates_fill_paths_bodies_and_headers() {
     let rest = r#"keys = 2
         headers = { Token = "$ID `x` $$HOME", host = "shop.test" }
         send = ['POST /200-é {"$set": "${ID}x", "from": $KEY, "to": $KEY2}']
-        final = ["GET /$KEY"]"#;
+        final = ["GET /k$KEY"]"#;
     let Some(workspace) = service(&format!("{rest}\n{COPY}")) else { return };
     let output = run(&workspace, "test --log-stderr");
     assert_says(
@@ -113,8 +113,8 @@ fn templates_fill_paths_bodies_and_headers() {
             "Token: id00009 `x` $HOME",
             "host: shop.test",
             "application/json",
-            "GET /1 ",
-            "GET /2 ",
+            "GET /k1 ",
+            "GET /k2 ",
         ],
     );
     assert!(!output.stderr.contains("Host: web"));
@@ -139,11 +139,46 @@ fn once_in_finds_lost_repeated_and_refused_writes_and_nothing_else() {
         ("POST /store-200 $ID has the link /orders/$ID", 0, "checks passed kept"),
         ("POST /200 stores no id", 0, "checks passed kept"),
     ] {
-        let rest =
-            format!("retries = 1\nheaders.Token = '$ID'\nsend = ['{request}', 'PUT /store-200 $ID']\n{ONCE}");
+        let rest = format!("retries = 1\nsend = ['{request}', 'PUT /store-200 $ID']\n{ONCE}");
         let Some(output) = test(&rest) else { return };
         assert_says(&output, code, &[words]);
     }
+}
+
+#[test]
+fn a_conflict_behind_a_proxy_may_answer_a_duplicate() {
+    let rest = "talk_to = 'web'\nretries = 1\nsend = ['POST /store-409 $ID', 'POST /store-200 $ID']";
+    for (roles, code) in [("", 1), ("[roles.app]\nrun = './server'", 0)] {
+        let Some(output) = test(&format!("{rest}\n{roles}\n{ONCE}")) else { return };
+        assert_says(&output, code, &["kept"]);
+    }
+}
+
+#[test]
+fn a_key_that_the_server_does_not_know_has_no_records() {
+    for (path, code, words) in [("/store-200", 0, "checks passed kept"), ("/200", 1, "is not in `GET /$KEY`")]
+    {
+        let Some(output) =
+            test(&format!("send = ['PUT {path} $ID']\n[checks]\nkept.once_in = 'GET /$KEY'\n"))
+        else {
+            return;
+        };
+        assert_says(&output, code, &[words]);
+    }
+}
+
+#[test]
+fn a_listed_request_gets_the_id_that_a_header_needs() {
+    let Some(workspace) = service(&format!("headers.Token = '$ID'\nsend = ['PUT /200']\n{ONCE}")) else {
+        return;
+    };
+    let operation = r#"{"at": "1s", "client": 0, "node": "web", "request": {"type": "put", "method": "PUT", "path": "/200"}}"#;
+    workspace.write("s.json", format!(r#"{{"operations": [{operation}]}}"#));
+    assert_says(
+        &run(&workspace, "run s.json --log-stderr"),
+        1,
+        &["Token: id00000", "id00000 was acknowledged"],
+    );
 }
 
 #[test]
@@ -306,6 +341,11 @@ fn a_wrong_key_gets_an_error_with_its_line() {
             ":5: clients.headers.A: the header A has a line break",
         ),
         ("send = ['GET /']\nheaders.content-length = '1'", "remove the header"),
+        (
+            "headers.A = '$ID'\nsend = ['PUT /$ID', 'PUT /']\n[checks]\na.once_in = 'x'",
+            "some writes have $ID only in a header",
+        ),
+        ("send = ['GET /']\n[checks]\na = 'GET /'", "a request alone checks nothing"),
         ("send = []", "clients need requests; add `send`"),
         ("workload = 'lin-kv'", "needs a client of your own"),
         (

@@ -54,16 +54,19 @@ impl<'a> IdFinder<'a> {
             })),
             Json::Object(fields) => {
                 // A field such as "latest" beside a list only refers to one of its records.
-                let mut references = Counts::new();
-                let mut records = Vec::new();
+                let mut singles = Vec::new();
+                let mut listed = Vec::new();
                 for (key, value) in fields {
-                    let mut in_value = self.count_in_json(value);
-                    if matches!(value, Json::Scalar(_)) {
-                        references = take_greater(references, std::mem::take(&mut in_value));
+                    let is_single = self.has_own_id(value) && !has_list(value);
+                    if is_single {
+                        singles.push(self.count_in_item(value));
+                    } else {
+                        listed.push(take_greater(self.count_in_lines(key), self.count_in_json(value)));
                     }
-                    records.push(take_greater(self.count_in_lines(key), in_value));
                 }
-                take_greater(references, add_up(records))
+                let mut counts = add_up(singles);
+                counts.extend(add_up(listed));
+                counts
             }
         }
     }
@@ -72,9 +75,12 @@ impl<'a> IdFinder<'a> {
     fn count_in_item(&self, item: &Json) -> Counts<'a> {
         let counts = self.count_in_json(item);
         let is_record = match item {
-            Json::Scalar(_) => true,
+            Json::Scalar(_) => false,
             Json::List(cells) => {
-                cells.iter().any(|cell| matches!(cell, Json::Scalar(_)) && self.has_own_id(cell))
+                let is_id =
+                    |cell: &Json| matches!(cell, Json::Scalar(text) if self.ids.contains(text.as_str()));
+                !cells.iter().all(is_id)
+                    && cells.iter().any(|cell| matches!(cell, Json::Scalar(_)) && self.has_own_id(cell))
             }
             Json::Object(_) => self.has_own_id(item),
         };
@@ -91,7 +97,14 @@ impl<'a> IdFinder<'a> {
     }
 
     fn count_in_lines(&self, text: &str) -> Counts<'a> {
-        add_up(text.lines().map(|line| to_one_record(self.count_mentions(line))))
+        add_up(text.lines().map(|line| {
+            let counts = self.count_mentions(line);
+            if counts.len() == 1 && counts.keys().any(|id| is_listed_twice(id, line)) {
+                counts
+            } else {
+                to_one_record(counts)
+            }
+        }))
     }
 
     /// Counts each place at which an id stands. Where several begin, the longest counts.
@@ -119,6 +132,20 @@ impl<'a> IdFinder<'a> {
 /// Returns whether the keys of an object are data, and not the names of fields.
 fn is_map(fields: &[(String, Json)]) -> bool {
     fields.iter().all(|(key, _)| key.contains(char::is_numeric))
+}
+
+fn has_list(json: &Json) -> bool {
+    match json {
+        Json::Scalar(_) => false,
+        Json::List(_) => true,
+        Json::Object(fields) => fields.iter().any(|(_, value)| has_list(value)),
+    }
+}
+
+/// Returns whether an id follows itself in a line, with only commas, spaces and quotes between.
+fn is_listed_twice(id: &str, line: &str) -> bool {
+    line.match_indices(id)
+        .any(|(start, _)| line[start + id.len()..].trim_start_matches([',', ' ', '"', '\'']).starts_with(id))
 }
 
 /// Counts an id once if it is the only one.
@@ -214,6 +241,7 @@ mod tests {
             "[{'data': {'key': 'o-1'}, 'links': {'self': '/o-1'}}]",
             "[['o-1', 'note on o-1', null], ['o-2', '', -1]]",
             "{'o-1': {'key': 'o-1', 'url': '/o-1'}, 'o-2': {}}",
+            "{'orders': [{'key': 'o-1'}], 'newest': {'key': 'o-1', 'url': '/o-1'}}",
             "{'latest': 'o-1', 'orders': ['o-2', 'o\\u002d1']}",
         ] {
             assert_eq!(count(output), 1, "{output}");
@@ -225,6 +253,10 @@ mod tests {
         for output in [
             "1|o-1\n2|o-1",
             "o-1,o-2,o-1",
+            "cart|{o-1,o-1}",
+            "[['o-1', 'o-1']]",
+            "{'ann': 'o-1', 'bob': 'o-1'}",
+            "{'page': {'latest': 'o-1', 'orders': ['o-1', 'o-1']}}",
             "['o-1', 'o-1']",
             "{'orders': [{'key': 'o-1', 'url': '/o-1'}, {'key': 'o-1', 'url': '/o-1'}]}",
             "{'units': 3, 'orders': {'o-1': 1, 'o-1': 1}}",

@@ -5,7 +5,7 @@ use rumormill_core::internal::{PastFaults, describes_state};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::deployment::http::{HttpError, is_refusal, to_one_line};
+use crate::deployment::http::{HttpError, HttpRequest, is_refusal, to_one_line};
 use crate::deployment::templates::find_generated_id;
 use crate::node::ErrorCode;
 use crate::process::Body;
@@ -129,11 +129,15 @@ impl RequestType {
     fn new(name: String, attempts: Vec<Attempt>) -> RequestType {
         let mut served = IndexSet::default();
         let mut durations = Vec::new();
-        // A probe gets a fresh `$ID`, so it is no duplicate.
-        let mut is_repeatable =
-            attempts.iter().all(|attempt| find_generated_id(&attempt.entry.request.text).is_some());
+        // A probe gets a fresh `$ID`, so it is no duplicate. But if only a header has that id, the body may have one of its own.
+        let mut is_repeatable = attempts.iter().map(|attempt| &attempt.entry.request.text).all(|json| {
+            find_generated_id(json).is_some()
+                && HttpRequest::from_json(json).is_some_and(|request| request.id_only_in_header().is_none())
+        });
         for attempt in attempts.iter().filter(|attempt| attempt.is_served()) {
-            is_repeatable |= !served.insert((attempt.entry.node, &attempt.entry.request.text));
+            let json = &attempt.entry.request.text;
+            let without_id = find_generated_id(json).map_or_else(|| json.clone(), |id| json.replace(&id, ""));
+            is_repeatable |= !served.insert((attempt.entry.node, without_id));
             durations.push(attempt.duration());
         }
         durations.sort_unstable();
