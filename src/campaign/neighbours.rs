@@ -16,7 +16,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::{Span, Time};
 use crate::report::warnings::list_relevant;
-use crate::run::Protocol;
+use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::sim::InjectionPoint;
 use crate::sim::fault::{Fault, FaultKind};
@@ -36,12 +36,13 @@ const EVENTS_OF_PROGRAMS: u64 = 300_000;
 /// The same for nodes in Rust.
 const EVENTS_OF_RUST_NODES: u64 = 30_000_000;
 
-/// Real time after which no further neighbour of a system begins by default, and the number that are run in any case.
+/// Real time after which no further neighbour of a system begins by default, and the number that are run in any case. These include moves,
+/// pauses and random timing.
 const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
-const MIN_RUNS_OF_SYSTEM: u64 = 12;
+const MIN_RUNS_OF_SYSTEM: u64 = 20;
 
 /// Number of places to which the faults of a system are moved before pauses are tried.
-const FIRST_MOVES: u64 = 10;
+const FIRST_MOVES: u64 = 8;
 
 /// The pauses that are tried after each start of a node, in milliseconds.
 const START_PAUSES_MS: [u64; 3] = [1_000, 5_000, 30_000];
@@ -118,6 +119,12 @@ impl<'a> Search<'a> {
         search
     }
 
+    /// Returns the number of runs that were planned, if real time has ended the search before them.
+    pub(crate) fn find_unreached_count(&self) -> Option<u64> {
+        (self.is_over() && self.best.finding != Finding::Fail && self.run_count < self.max_runs)
+            .then_some(self.max_runs)
+    }
+
     fn is_over(&self) -> bool {
         let is_late =
             self.run_count >= MIN_RUNS_OF_SYSTEM && self.deadline.is_some_and(|deadline| now() >= deadline);
@@ -182,6 +189,8 @@ impl<'a> Search<'a> {
             self.tally.add(&outcome);
             if trial.finding > self.best.finding {
                 self.best = trial.clone();
+            } else if trial.finding == Finding::Pass {
+                drop_covered_warnings(&mut self.best.summary, &trial.summary);
             }
             if fastest.as_ref().is_none_or(|fastest| trial.pace > fastest.pace) {
                 fastest = Some(trial);
@@ -289,6 +298,14 @@ impl<'a> Search<'a> {
         }
         self.place_deviations(scenario, |_| draw_small(stream, 2))
     }
+}
+
+/// Removes the warnings that a run has left something out, if a neighbour has not. After a fix, the saved fault often precedes the only answer.
+fn drop_covered_warnings(run: &mut Summary, neighbour: &Summary) {
+    let is_covered = |kind: &WarningKind| {
+        kind.topic == WarningTopic::LeftOut && !neighbour.warning_kinds.values().any(|other| other == kind)
+    };
+    run.warnings.retain(|text| !run.warning_kinds.get(text).is_some_and(is_covered));
 }
 
 fn draw_longest(stream: &mut Stream) -> Span {

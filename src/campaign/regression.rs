@@ -50,6 +50,8 @@ pub(crate) struct Neighbours {
     /// What the failure's own run shows.
     pub(crate) as_saved: Finding,
     pub(crate) run_count: u64,
+    /// The number of runs that were planned, if there was no time for all.
+    pub(crate) unreached_count: Option<u64>,
     pub(crate) tally: Tally,
     /// The file of the neighbour that fails, if one does.
     pub(crate) file: Option<Result<PathBuf, Failure>>,
@@ -87,8 +89,9 @@ impl Retester {
             (search, timeline.flatten())
         };
         let found = self.interrupt.run_interruptible(search)?;
-        let (Search { best, as_saved, run_count, tally, .. }, timeline) =
-            found.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))?;
+        let (search, timeline) = found.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))?;
+        let unreached_count = search.find_unreached_count();
+        let Search { best, as_saved, run_count, tally, .. } = search;
 
         let Trial { scenario, summary, finding, .. } = best;
         let mut file = None;
@@ -105,7 +108,7 @@ impl Retester {
             scenario,
             summary,
             timeline,
-            neighbours: Some(Neighbours { finding, as_saved, run_count, tally, file }),
+            neighbours: Some(Neighbours { finding, as_saved, run_count, unreached_count, tally, file }),
         })
     }
 }

@@ -24,7 +24,7 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::base::thread_pool::core_count;
 use crate::campaign::findings::save::sanitize_file_name;
 use crate::campaign::neighbours::Finding;
-use crate::campaign::progress::now;
+use crate::campaign::progress::{ProgressOutput, now};
 use crate::campaign::regression::{Neighbours, Retest, Retester};
 use crate::campaign::runner::{Batch, BatchEnd};
 use crate::interrupt::Interrupt;
@@ -72,7 +72,7 @@ pub(super) struct Args {
     /// file, at most as many as fit into a minute).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
     neighbours: Option<u64>,
-    /// Number of threads (default: number of cores). The output does not depend on it.
+    /// Number of threads (default: number of cores).
     #[arg(long, value_name = "N", value_parser = load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
     #[command(flatten)]
@@ -139,11 +139,14 @@ impl FileResult {
 
     /// Adds what the neighbours have shown. Returns the rows that follow the command in the report of one that fails.
     fn add_neighbours(&mut self, neighbours: &Neighbours, loaded: &LoadedScenario<'_>) -> Vec<Row> {
-        let Neighbours { finding, as_saved, run_count, tally, file } = neighbours;
+        let Neighbours { finding, as_saved, run_count, unreached_count, tally, file } = neighbours;
         self.neighbour_count = *run_count;
         if *finding == Finding::Pass {
             for warning in &tally.warnings {
                 self.warnings.push(format!("with other timing, {}", describe_warning(warning, tally)));
+            }
+            if let Some(count) = unreached_count {
+                self.warnings.push(format!("there was time for only {run_count} runs with other timing; --neighbours {count} tries all"));
             }
             if *as_saved != Finding::Pass {
                 self.warnings
@@ -221,7 +224,8 @@ fn run_files(
         retester: Retester {
             max_neighbours: args.neighbours,
             jobs: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
-            progress: progress_output(),
+            // With several files, the line of progress counts those.
+            progress: if files.len() == 1 { progress_output() } else { ProgressOutput::Silent },
             saving: Mutex::default(),
             interrupt: Interrupt::install()?,
         },

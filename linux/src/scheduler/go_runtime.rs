@@ -13,6 +13,8 @@ use crate::table::Syscall;
 const EXTENSION_NANOS: i64 = 200_000_000;
 /// The length of a nap, with the slack of its timer.
 const NAP_NANOS: u64 = 70_000;
+/// The longest sleep that can be a nap. The monitor backs off up to 10 ms.
+const MAX_NAP_NANOS: u64 = 11_000_000;
 
 const MILLISECOND_NANOS: u64 = 1_000_000;
 
@@ -54,7 +56,9 @@ pub(super) fn extend_nap(node: &mut Node, id: ThreadId, call: &Syscall) {
     }
     let scheduler = &mut node.scheduler;
     let siblings = scheduler.find_threads(|thread| thread.pid == pid);
-    let is_monitor = siblings.get(1) == Some(&id);
+    let deadline = scheduler.threads[&id].pending.and_then(|pending| pending.deadline);
+    let is_nap = deadline.is_some_and(|deadline| deadline <= scheduler.now + MAX_NAP_NANOS);
+    let is_monitor = is_nap && siblings.get(1) == Some(&id);
     if is_monitor && !siblings.iter().any(|sibling| is_stuck(&scheduler.threads[sibling])) {
         scheduler.move_deadline(id, EXTENSION_NANOS);
         scheduler.sleeping_monitors.insert(pid, id);

@@ -1,5 +1,6 @@
 //! The search for a smaller failure: keeps it within its budget, checks the smallest scenario and writes it. It prints no result.
 
+use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -132,10 +133,10 @@ pub(crate) fn search(
         Budget::Time(span) => (Duration::from_nanos(span.as_nanos()), u64::MAX),
         Budget::Runs(count) => (Duration::MAX, count),
     };
-    let started_at = now();
+    let started_at = Cell::new(now());
     let status = StatusLine::new(progress);
     let mut keep_going = |smallest: &Scenario| {
-        let elapsed = now() - started_at;
+        let elapsed = now() - started_at.get();
         status.show(&format!(
             "{} faults, {} operations, {} nodes; {}s; the budget is {}",
             smallest.faults.len(),
@@ -155,6 +156,7 @@ pub(crate) fn search(
             Ok(result) => is_repeatable = !interrupt.is_set() && is_repeated(protocol, result),
             Err(SearchError::NotDeterministic(_)) => {
                 is_repeatable = false;
+                started_at.set(now());
                 shrunk = Search { is_repeatable, ..search }.run(explicit, before, &mut keep_going);
             }
             Err(SearchError::NoFailure | SearchError::Unreadable(_)) => {}

@@ -84,7 +84,9 @@ impl Moments {
         if scenario.system.is_some() {
             // Packets come in bursts, and two faults within one burst would mostly test the same.
             let mut bursts = IndexSet::default();
-            nearest.retain(|at| *at >= last_request && bursts.insert(at.as_nanos() / BURST.as_nanos()));
+            let (distinct, similar): (Vec<Time>, Vec<Time>) =
+                nearest.iter().partition(|at| bursts.insert(at.as_nanos() / BURST.as_nanos()));
+            nearest = [distinct, similar].concat();
         }
         let pairs = (0..MAX_TIMES).flat_map(|rank| [since_request.get(rank), nearest.get(rank)]);
         pairs.flatten().copied().collect::<IndexSet<Time>>().into_iter().take(MAX_TIMES).collect()

@@ -23,9 +23,9 @@ const MAX_UNCITED_FAULTS: usize = 2;
 /// How much of a run belongs to an episode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Extent {
-    /// The suspected requests, and the faults while they were in flight; if there were none, the next fault.
+    /// The suspected requests, and the faults while they were in flight; if none began then, the next fault.
     Narrow,
-    /// Also the two requests before them, which may have opened connections or written data, and the next loss of power.
+    /// Also the two requests before them, which may have opened connections or written data, the next kill and the next loss of power.
     Wide,
 }
 
@@ -153,13 +153,16 @@ fn select_faults(
     later.retain(|fault| fault.at > suspect_at);
     later.sort_by_key(|fault| fault.at);
 
-    if selected.is_empty() && !later.is_empty() {
+    if selected.iter().all(|fault| fault.at <= suspect_at) && !later.is_empty() {
         selected.push(later.remove(0));
     }
     if extent == Extent::Wide {
         selected.extend(
-            later.iter().find(|fault| matches!(fault.fault, FaultKind::Crash(_) | FaultKind::Aimed(_))),
+            later.iter().find(|fault| matches!(fault.fault, FaultKind::Kill(_) | FaultKind::Stop(_))),
         );
+        selected.extend(later.iter().find(|fault| {
+            matches!(fault.fault, FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Aimed(_))
+        }));
     }
     selected.into_iter().cloned().collect()
 }
