@@ -45,14 +45,20 @@ pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
 pub use crate::scenario::names::{is_usable_name, with_node_names};
+pub use crate::scenario::needs::check_fault_needs;
 use crate::scenario::regions::Regions;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::scenario::system::{SystemChoices, with_drawn_system};
 pub use crate::sim::aimed_faults::aimed_hits;
 pub use crate::sim::continuation::with_next_observer;
+pub use crate::sim::fault::machine::{
+    BadLookups, ChildKill, ClockStep, FullDisk, Hosts, LookupError, NewAddress,
+};
+pub use crate::sim::fault::program::words::name_program_fault;
+pub use crate::sim::fault::program::{FaultNeed, FaultTiming, ProgramFault, program_fault};
 pub use crate::sim::fault::scope::{ACTION_TIME, FaultScope, LinkSet};
 pub use crate::sim::fault::swarm::DEFAULT_KINDS;
-pub use crate::sim::fault::system::{Action, ClientCut, Direction, Stop};
+pub use crate::sim::fault::system::{Action, ClientCut, Direction, OneClient, Stop};
 pub use crate::sim::fault::tcp::{ResetMoment, TcpFault};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;

@@ -19,7 +19,7 @@ pub use child_exit::ChildExit;
 pub use disk_options::{DiskOptions, PrivatePaths};
 pub use gap::{Gap, describe_gaps, list_gaps};
 pub use host_names::HostNames;
-pub use incarnation::{FIRST_CLIENT_HOST, Incarnation, node_address};
+pub use incarnation::{FIRST_CLIENT_HOST, Incarnation};
 pub use machine_options::MachineOptions;
 pub use stall_pace::StallPace;
 pub use stop_counts::{STOP_COUNTS, StopCounts};

@@ -33,11 +33,11 @@ mod tracer;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use self::{
     files::Mount,
-    files::disks::{Disks, KeptDisks},
+    files::disks::{Disks, KeptDisks, SpaceFault},
     files::fence::limit_writes_to,
     files::host::SharedHost,
-    network::{ConnectionEffect, ConnectionFault, OrphanedSockets},
+    network::{ConnectionEffect, ConnectionFault, LookupFault, OrphanedSockets},
     ptrace::memory::{Mapping, read_mappings},
     table::{ATOMIC_WRITE_BYTES, trap_environment_calls, trap_file_calls, trap_socket_calls},
-    tracer::{Fork, ForkPoint, Progress, StepEvents, Template, Tracer},
+    tracer::{Fork, ForkPoint, PendingStep, Progress, Relative, StepEvents, Template, Tracer},
 };

@@ -16,7 +16,6 @@ use rumormill_core::node::wire::JsonBody as Body;
 
 use crate::{
     Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, MachineOptions, Subnet, message_bytes,
-    node_address,
 };
 
 mod activity;
@@ -46,6 +45,7 @@ mod tcp;
 pub(crate) use caller::SocketCaller;
 pub(crate) use calls::SocketOutcome;
 pub use faults::{ConnectionEffect, ConnectionFault};
+pub use names::LookupFault;
 pub use orphans::OrphanedSockets;
 
 use activity::{SocketActivity, Written};
@@ -84,6 +84,7 @@ type Endpoints = (SocketAddr, SocketAddr);
 #[derive(Debug)]
 pub(crate) struct SocketTable {
     node: NodeId,
+    address: Ipv4Addr,
     machine: Arc<MachineOptions>,
     pub(crate) subnet: Subnet,
     /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
@@ -95,6 +96,7 @@ pub(crate) struct SocketTable {
     memberships: Vec<Membership>,
     connections: Connections,
     pub(crate) faults: ConnectionFaults,
+    pub(crate) name_server: names::NameServer,
     activity: SocketActivity,
     /// The processes, by their index, whose short writes are trapped.
     trapped_writers: BTreeSet<u64>,
@@ -122,6 +124,7 @@ impl SocketTable {
     pub(crate) fn new(incarnation: Incarnation, machine: Arc<MachineOptions>) -> SocketTable {
         SocketTable {
             node: incarnation.node,
+            address: incarnation.address(),
             machine,
             subnet: Subnet::default(),
             sockets: Vec::new(),
@@ -130,6 +133,7 @@ impl SocketTable {
             memberships: Vec::new(),
             connections: Connections::default(),
             faults: ConnectionFaults::default(),
+            name_server: names::NameServer::default(),
             activity: SocketActivity::default(),
             trapped_writers: BTreeSet::new(),
             queued_bytes: 0,
@@ -147,7 +151,12 @@ impl SocketTable {
 
     /// Queues a packet from the network. The program sees the packet after the next [`exchange`](SocketTable::exchange).
     pub(crate) fn receive(&mut self, body: &str) {
-        self.routing_queue.extend(Packet::parse(body));
+        let Some(packet) = Packet::parse(body) else { return };
+        // A packet for a former address of this node reaches no host.
+        let is_for_node = self.is_local(packet.to.ip()) || is_group_address(packet.to.ip());
+        if is_for_node && !self.faults.drops(&packet, (packet.to, packet.from)) {
+            self.routing_queue.push_back(packet);
+        }
     }
 
     /// Moves data between the program's sockets and the network, and sends what is due. Returns whether the program may see a change.
@@ -155,6 +164,7 @@ impl SocketTable {
         let mut has_changed = self.follow_program();
         self.unrouted_bytes = 0;
         self.connections.expire_time_waits(now);
+        self.release_due_answers(now);
         loop {
             while let Some(packet) = self.routing_queue.pop_front() {
                 has_changed |= self.route(packet, now);
@@ -173,14 +183,16 @@ impl SocketTable {
         }
     }
 
-    /// Returns the time of the next retransmission or keepalive probe.
+    /// Returns the time of the next retransmission, keepalive probe or delayed answer of the name server.
     pub(crate) fn first_deadline(&self) -> Option<u64> {
-        self.connections.first_deadline()
+        let answer = self.name_server.delayed.front().map(|(due, _)| *due);
+        self.connections.first_deadline().into_iter().chain(answer).min()
     }
 
     /// Restarts all timers, after virtual time has been reset to 0.
     pub(crate) fn reset_time(&mut self) {
         self.connections.reset_time();
+        self.name_server.delayed.iter_mut().for_each(|(due, _)| *due = 0);
     }
 
     /// Returns the addresses at which the program waits for connections or for the datagrams of any peer.
@@ -284,13 +296,13 @@ impl SocketTable {
             return self.receive_from_group(&packet);
         }
         if packet.is_datagram() && packet.to.port() == names::DNS_PORT && !names::is_answer(&packet.data) {
-            let answer = names::answer_query(&packet.data, &self.machine.host_names, &mut self.gaps);
-            self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
+            self.receive_query(&packet, now);
             return false;
         }
         if !self.is_local(packet.to.ip()) {
-            if !self.loses_to_reset(&packet) {
-                self.send_to_hosts(&packet, names::address_to_node(packet.to.ip()));
+            if !self.loses_to_fault(&packet) {
+                let host = names::address_to_node(packet.to.ip()).filter(|host| *host != self.node);
+                self.send_to_hosts(&packet, host);
             }
             return false;
         }
@@ -342,7 +354,7 @@ impl SocketTable {
             let initial_seq = connection.initial_seq;
             let is_in_backlog = has_completed_handshake && self.add_to_backlog(endpoints, initial_seq);
             if !was_established {
-                self.reset_at(ResetMoment::Open, endpoints);
+                self.break_at(ResetMoment::Open, endpoints);
             }
             return is_in_backlog;
         }
@@ -371,7 +383,17 @@ impl SocketTable {
     ) -> Connection {
         let (settings, initial_seq) = (self.sockets[id].options.to_tcp_settings(), self.next_initial_seq);
         self.next_initial_seq += SEQS_PER_CONNECTION;
-        Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue)
+        let mut connection =
+            Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue);
+
+        let remote = endpoints.1.ip();
+        if peer_open.is_none()
+            && let Some(host) = names::address_to_node(remote)
+        {
+            self.subnet.note_connect(self.node, host);
+            connection.is_peer_missing = remote != self.subnet.address_of(host);
+        }
+        connection
     }
 
     /// Lets a new connection wait for accept(2), or resets it if its listener is gone. Returns whether it waits.

@@ -17,7 +17,7 @@ use rustix::thread::{CpuSet, sched_setaffinity};
 use crate::files::host::SharedHost;
 use crate::files::{Mount, NodeFiles};
 use crate::machine::process::Process;
-use crate::network::{ConnectionFault, OrphanedSockets, SocketTable};
+use crate::network::{OrphanedSockets, SocketTable};
 use crate::ptrace::tracee::duplicate_file;
 use crate::scheduler::{Node, deadlines, futex_calls, processes};
 use crate::table::ClockKind;
@@ -25,6 +25,7 @@ use crate::{Caveat, ChildExit, Gap, Incarnation, MachineOptions, StallPace};
 
 mod descriptors;
 mod dispatch;
+mod faults;
 mod fork_point;
 mod open_file;
 mod read_files;
@@ -32,6 +33,7 @@ mod template;
 mod turns;
 mod waiters;
 
+pub use faults::{PendingStep, Relative};
 pub use fork_point::ForkPoint;
 pub use template::{Fork, Template};
 pub use turns::Progress;
@@ -44,6 +46,7 @@ pub struct Tracer {
     /// `None` unless sockets are simulated.
     sockets: Option<SocketTable>,
     turns: turns::Turns,
+    pending_step: Option<PendingStep>,
 }
 
 /// What a node has done since the last step.
@@ -93,6 +96,7 @@ impl Tracer {
             files: NodeFiles::default(),
             sockets: None,
             turns: Default::default(),
+            pending_step: None,
         })
     }
 
@@ -267,16 +271,6 @@ impl Tracer {
     /// Returns the addresses at which the program waits for connections or datagrams.
     pub fn listeners(&self) -> Vec<SocketAddr> {
         self.sockets.as_ref().map_or_else(Vec::new, SocketTable::listeners)
-    }
-
-    /// Sets the faults of connections from now on. Returns whether one has hit at once, which the program sees after `exchange_packets`.
-    pub fn set_connection_faults(&mut self, faults: Vec<ConnectionFault>) -> bool {
-        self.sockets.as_mut().is_some_and(|sockets| sockets.set_faults(faults))
-    }
-
-    /// Returns the ids of the faults that have hit a connection since the last call.
-    pub fn take_connection_hits(&mut self) -> Vec<usize> {
-        self.sockets.as_mut().map_or_else(Vec::new, |sockets| std::mem::take(&mut sockets.faults.hits))
     }
 
     /// Queues a packet from the network for the next `exchange_packets`.

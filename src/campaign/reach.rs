@@ -11,7 +11,7 @@ use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::run::Summary;
 use crate::scenario::Scenario;
-use crate::sim::fault::{FaultKind, Outage};
+use crate::sim::fault::{Fault, FaultKind, Outage};
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -20,6 +20,9 @@ const MIN_LEAD: Span = Span::from_millis(500);
 
 /// Number of messages per node that must arrive meanwhile. Equal nodes that talk rarely lead for long by chance.
 const MIN_LEAD_MESSAGES: u64 = 8;
+
+/// The least duration of an outage that counts as long.
+const LONG_OUTAGE: Span = Span::from_secs(35);
 
 /// Faults that are alike for a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -38,6 +41,14 @@ pub(crate) enum FaultGroup {
     Reset,
     Split,
     Stop,
+    OneClient,
+    ClockStep,
+    FullDisk,
+    Lookups,
+    NewAddress,
+    SilentDrop,
+    KillChild,
+    LongOutage,
 }
 
 impl FaultGroup {
@@ -62,6 +73,23 @@ impl FaultGroup {
             FaultKind::Reset(_) => FaultGroup::Reset,
             FaultKind::Split(_) => FaultGroup::Split,
             FaultKind::Stop(_) => FaultGroup::Stop,
+            FaultKind::OneClient(_) => FaultGroup::OneClient,
+            FaultKind::ClockStep(_) => FaultGroup::ClockStep,
+            FaultKind::FullDisk(_) => FaultGroup::FullDisk,
+            FaultKind::Lookups(_) => FaultGroup::Lookups,
+            FaultKind::NewAddress(_) => FaultGroup::NewAddress,
+            FaultKind::SilentDrop(_) => FaultGroup::SilentDrop,
+            FaultKind::KillChild(_) => FaultGroup::KillChild,
+        }
+    }
+
+    /// Like [`of`](FaultGroup::of), but tells long outages from short ones.
+    fn with_length(fault: &Fault) -> FaultGroup {
+        match FaultGroup::of(&fault.fault) {
+            FaultGroup::Cut | FaultGroup::Kill | FaultGroup::Pause if fault.lasts >= Some(LONG_OUTAGE) => {
+                FaultGroup::LongOutage
+            }
+            group => group,
         }
     }
 
@@ -81,6 +109,14 @@ impl FaultGroup {
             FaultGroup::Reset => ["reset", "resets"],
             FaultGroup::Split => ["period of split data", "periods of split data"],
             FaultGroup::Stop => ["stop", "stops"],
+            FaultGroup::OneClient => ["fault of one client", "faults of one client"],
+            FaultGroup::ClockStep => ["clock step", "clock steps"],
+            FaultGroup::FullDisk => ["full disk", "full disks"],
+            FaultGroup::Lookups => ["period of bad look-ups", "periods of bad look-ups"],
+            FaultGroup::NewAddress => ["new address", "new addresses"],
+            FaultGroup::SilentDrop => ["silent drop", "silent drops"],
+            FaultGroup::KillChild => ["killed child", "killed children"],
+            FaultGroup::LongOutage => ["long outage", "long outages"],
         }
     }
 
@@ -168,7 +204,7 @@ impl ReachCounter {
     pub(crate) fn finish(mut self, scenario: &Scenario, summary: &Summary) -> Reach {
         for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
             if effect == FaultEffect::TookEffect {
-                *self.reach.faults.entry(FaultGroup::of(&fault.fault)).or_default() += 1;
+                *self.reach.faults.entry(FaultGroup::with_length(fault)).or_default() += 1;
             }
             if let FaultKind::Action(action) = &fault.fault {
                 *self.reach.actions.entry(printable(&action.name)).or_default() +=

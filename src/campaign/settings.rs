@@ -231,7 +231,7 @@ impl Settings {
         })
     }
 
-    fn time_limit(&self) -> Span {
+    pub(super) fn time_limit(&self) -> Span {
         let of_file = self.nodes.system_file().map(Deployment::time_limit);
         self.load.time_limit.or(of_file).unwrap_or(DEFAULT_TIME_LIMIT)
     }

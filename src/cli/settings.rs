@@ -1,11 +1,14 @@
 //! Converts the options of `test` and `hunt` to [`Settings`], and loads the scenario of those.
 
+use rumormill_core::internal::{FaultNeed, check_fault_needs};
+
 use serde_json::{Value, json};
 
 use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol};
 use super::program::ExternalProgramArgs;
 use super::{Failure, print_note, topology};
 use crate::base::time::Span;
+use crate::campaign::plan::kinds::check_long_outage;
 use crate::campaign::plan::kinds::with_strategy;
 use crate::campaign::settings::{
     COMMAND_LINE, FaultSettings, LatencyShape, LoadSettings, NetworkSettings, NodeKind, ProtocolChoice,
@@ -30,13 +33,15 @@ pub(super) fn load_settings<'a>(
     settings: &Settings,
     overrides: &Overrides,
 ) -> Result<LoadedScenario<'a>, Failure> {
+    check_long_outage(settings)?;
     let loaded = load_document(protocols, COMMAND_LINE, settings.to_document()?, overrides)?;
     if matches!(settings.nodes, NodeKind::Rust) {
         loaded
             .scenario
             .reject_stalls(&loaded.document, "use --bin PROGRAM --virtual")
-            .and_then(|()| loaded.scenario.reject_tcp_faults(&loaded.document))
-            .and_then(|()| loaded.scenario.reject_stops(&loaded.document))
+            .and_then(|()| {
+                check_fault_needs(&loaded.scenario, &loaded.document, |need| need == FaultNeed::VirtualTime)
+            })
             .map_err(Failure::bad_scenario)?;
     }
     Ok(loaded)

@@ -51,6 +51,7 @@ impl Deployment {
             nodes: NodeSet::from_nodes(members.iter().filter(|node| self.has_faults(self.role_of(*node)))),
             links: self.list_links(members),
             served: self.nodes_of(self.served_role(), members),
+            has_client_hosts: self.has_client_links(),
             actions: actions.collect(),
             has_all_connections: false,
         }

@@ -97,15 +97,19 @@ fn draw_panel_title(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
 
 /// Returns whether a fault affects links, and not nodes.
 fn is_link_fault(fault: &Fault) -> bool {
-    use FaultKind::{
-        Action, Aimed, Busy, Crash, Cut, CutClients, Disk, Hold, Join, Kill, Link, Partition, Pause,
-        PauseClients, Reset, Skew, Split, Stall, Stop, Suspend, Wipe,
-    };
-    match fault.fault {
-        Partition(_) | Cut { .. } | Hold { .. } | Link(_) | CutClients(_) | Reset(_) | Split(_) => true,
-        Crash(_) | Wipe(_) | Pause(_) | Skew(_) | Kill(_) | Join(_) | Busy(_) | Disk(_) | Suspend(_) => false,
-        Stall(_) | Aimed(_) | PauseClients(_) | Action(_) | Stop(_) => false,
-    }
+    use FaultKind::{Cut, CutClients, Hold, Link, Lookups, Partition, Reset, SilentDrop, Split};
+    matches!(
+        fault.fault,
+        Partition(_)
+            | Cut { .. }
+            | Hold { .. }
+            | Link(_)
+            | CutClients(_)
+            | Reset(_)
+            | Split(_)
+            | SilentDrop(_)
+            | Lookups(_)
+    )
 }
 
 /// Draws marks for operations without the outcome `ok`, and for reads that lacked a value.

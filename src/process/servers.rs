@@ -49,6 +49,7 @@ mod host_shell;
 mod identity;
 mod log_patterns;
 mod once_in;
+mod one_client;
 mod outcomes;
 mod preparation;
 mod probes;
@@ -102,6 +103,8 @@ pub(super) struct Servers {
     faults: Vec<Fault>,
     /// The indices of the faults that cut clients off.
     client_cuts: Vec<usize>,
+    /// The faults of single clients, by their indices.
+    client_aims: IndexMap<usize, one_client::Aim>,
     /// The indices of those faults, and of the actions and stops, that have had no effect so far.
     untouched_faults: BTreeSet<usize>,
     /// The nodes whose upgrade has not begun, the next first.
@@ -180,12 +183,13 @@ impl Servers {
         let load_arguments = scenario.system.as_ref().and_then(|system| system.load_arguments);
         let listed_count = scenario.operations.as_ref().map_or(0, Vec::len) as u64;
         checks.is_load_shrunk = load_arguments.is_some_and(|[_, count]| listed_count < count);
+        let scripts = Scripts::new(deployment, scenario).with_subnet(machines.host.subnet());
         Servers {
             run,
             machines,
             deployment,
             roles: ids.clone().map(|node| deployment.role_of(node)).collect(),
-            scripts: Scripts::new(deployment, scenario),
+            scripts,
             has_own_requests: scenario.workload.name == REQUESTS,
             role_stages: vec![RoleStage::Waiting; deployment.roles.len()],
             client_kind: ClientKind::for_workload(&scenario.workload.name),
@@ -198,6 +202,7 @@ impl Servers {
             timeout: setup.timeout,
             faults: setup.faults.clone(),
             client_cuts: Vec::new(),
+            client_aims: IndexMap::default(),
             untouched_faults: BTreeSet::new(),
             upgrades: VecDeque::new(),
             storm_end: setup.storm_end,
@@ -243,6 +248,7 @@ impl Servers {
             self.machines.allow_stalls(me);
         }
         let mut result = self.machines.run_process(&mut self.run, input, ctx);
+        self.log_killed_children(ctx);
         if let Some(Ok(output)) = &result {
             self.report_crashed_child(&output.child_exits, me, ctx.host_time());
         }
@@ -343,6 +349,11 @@ impl Servers {
     fn run_next_event(&mut self, ctx: &mut NodeContext<'_>) -> Option<HostedInputOf<ExternalNode>> {
         let (now, event) = (ctx.host_time(), self.agenda.take_first()?);
         let client = self.client_of(&event);
+        if let Some(index) = client
+            && matches!(event, Event::Client(_) | Event::Packet(..))
+        {
+            self.aim_at_client(index, ctx);
+        }
         if let Some(end) = client.and_then(|index| self.end_of_pause(index, now)) {
             self.agenda.add(end, event);
             return None;
@@ -590,6 +601,10 @@ impl ClientHosts<ExternalNode> for Mutex<Servers> {
         let mut servers = lock(self);
         servers.repeats_until = Time::ZERO;
         servers.await_restarted_servers(now);
+    }
+
+    fn count_starts(&self, node: NodeId) -> u32 {
+        lock(self).run.startups[node.index()].start_count
     }
 
     fn unready_servers(&self) -> Vec<NodeId> {

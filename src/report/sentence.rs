@@ -1,7 +1,7 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
 use rumormill_core::internal::{
-    FaultCoverage, FaultEffect, ProblemKind, Remark, fault_coverage, fault_effects, synopsis,
+    FaultCoverage, FaultEffect, FaultTiming, ProblemKind, Remark, fault_coverage, fault_effects, synopsis,
 };
 
 use super::Report;
@@ -148,7 +148,9 @@ pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
             FaultKind::Crash(nodes) | FaultKind::Kill(nodes) => {
                 format!("{name} of {}", abbreviate_nodes(&Vec::from_iter(nodes.iter())))
             }
-            FaultKind::Action(_) | FaultKind::Reset(_) | FaultKind::Stop(_) => name,
+            FaultKind::Action(_) => name,
+            FaultKind::ClockStep(step) => format!("{name} by {}", step.by),
+            kind if FaultTiming::Once.is_of(kind) || FaultTiming::Outage.is_of(kind) => name,
             _ if is_window || fault.lasts == Some(Span::FOREVER) || duration == Span::ZERO => name,
             _ => format!("{name} for {}", format_duration(duration.as_nanos() as f64)),
         }

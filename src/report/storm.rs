@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::describe_fault;
+use rumormill_core::internal::{FaultTiming, describe_fault, name_program_fault, program_fault};
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
@@ -45,7 +45,7 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
 /// Returns the label for the times that nodes went down. A kill keeps unsynced writes, so it must not be taken for a crash.
 fn name_outages(faults: &[Fault], deviations: &[Deviation]) -> &'static str {
     let outage = |fault: &Fault| match &fault.fault {
-        FaultKind::Kill(_) => Some(Outage::Kill),
+        FaultKind::Kill(_) | FaultKind::NewAddress(_) => Some(Outage::Kill),
         FaultKind::Aimed(aimed) => Some(aimed.fault),
         FaultKind::Crash(_) | FaultKind::Wipe(_) => Some(Outage::Crash),
         FaultKind::Disk(disks) => disks.fails.then_some(Outage::Crash),
@@ -85,9 +85,7 @@ pub(crate) fn name_in_plural(kind: &FaultKind) -> &'static str {
         FaultKind::CutClients(_) => "cuts between clients and servers",
         FaultKind::Action(action) if action.name == UPGRADE => "rolling upgrades",
         FaultKind::Action(_) => "actions",
-        FaultKind::Reset(_) => "connection resets",
-        FaultKind::Split(_) => "split TCP data",
-        FaultKind::Stop(_) => "stops with SIGTERM",
+        program_fault!() => name_program_fault(kind)[1],
     }
 }
 
@@ -171,15 +169,17 @@ pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String 
         | FaultKind::PauseClients(_)
         | FaultKind::CutClients(_)
         | FaultKind::Action(_)
-        | FaultKind::Reset(_)
-        | FaultKind::Split(_)
-        | FaultKind::Stop(_)
+        | program_fault!()
         | FaultKind::Hold { .. } => describe_fault(fault),
     };
     let format = |time: Time| format_span(time.since(Time::ZERO));
     match fault.period(storm_end) {
         (begin, Time::MAX) => format!("{effect} from {} on", format(begin)),
-        (begin, _) if matches!(fault.fault, FaultKind::Action(_)) => format!("{effect} at {}", format(begin)),
+        (begin, _)
+            if matches!(fault.fault, FaultKind::Action(_)) || FaultTiming::Once.is_of(&fault.fault) =>
+        {
+            format!("{effect} at {}", format(begin))
+        }
         (begin, end) => format!("{effect} from {} to {}", format(begin), format(end)),
     }
 }

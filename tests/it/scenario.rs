@@ -286,9 +286,7 @@ fn the_nemesis_depends_only_on_the_seed() {
         | FaultKind::PauseClients(_)
         | FaultKind::CutClients(_)
         | FaultKind::Action(_)
-        | FaultKind::Reset(_)
-        | FaultKind::Split(_)
-        | FaultKind::Stop(_)
+        | rumormill_core::internal::program_fault!()
         | FaultKind::Suspend(_) => false,
     };
     assert_eq!(fewer, faults.iter().filter(of_kind).cloned().collect::<Vec<_>>());

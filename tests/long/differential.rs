@@ -65,6 +65,31 @@ fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
     lines_on_purpose
 }
 
+/// Asserts that a C program prints the same lines under a fault as it does after `mock`, a script that runs in
+/// private namespaces for mounts and the network.
+#[track_caller]
+fn assert_fault_like_linux(file: &str, fault: &str, mock: &str) {
+    if skip_without(&["cc", "mount", TRACING, NAMESPACES]) {
+        return;
+    }
+    let workspace = Workspace::new();
+    let source = root().join("tests/fixtures/differential").join(file);
+    workspace.write("native.sh", format!("top=$PWD\n{mock}\nexec \"$top/program\" --native"));
+    let native = workspace.shell(&format!(
+        "cc -Wall -pthread -o program \"{}\" && unshare -rmn sh -e native.sh",
+        source.display()
+    ));
+    assert!(native.code == 0 && native.stderr.ends_with("end\n"), "natively: {}", native.stderr);
+
+    let output = workspace.shell(&format!(
+        "\"$RUMORMILL\" test -w echo --virtual --disk --sockets --node-count 1 --rate 0.1 --logs logs \
+         --set 'faults=[{{\"at\": \"0s\", \"fault\": {fault}}}]' --bin ./program"
+    ));
+    let simulated = std::fs::read_to_string(workspace.path("logs/n0.log")).unwrap_or_default();
+    let differences = list_differences(&native.stderr, &simulated);
+    assert!(differences.is_empty(), "{differences}\n{output:?}");
+}
+
 /// Returns each pair of lines that differ, or an empty text.
 fn list_differences(native: &str, simulated: &str) -> String {
     let [native, simulated] = [native, simulated]
@@ -173,4 +198,23 @@ fn signals_are_delivered_with_their_senders() {
 #[test]
 fn clocks_timers_and_the_times_of_files_agree() {
     assert_like_linux("time.c", &["", "--sockets", "--disk"]);
+}
+
+#[test]
+fn a_full_disk_cuts_a_write_short_and_refuses_the_next() {
+    assert_fault_like_linux(
+        "full_disk.c",
+        r#"{"full_disk": {"nodes": ["n0"], "free": "12KiB"}}"#,
+        "mkdir disk; mount -t tmpfs -o size=12k none disk; cd disk",
+    );
+}
+
+#[test]
+fn failed_lookups_give_the_same_errors() {
+    let resolver = "mkdir etc; echo 'nameserver 127.0.0.53' > etc/resolv.conf; echo '127.0.0.1 localhost' > etc/hosts
+                    echo 'hosts: files dns' > etc/nsswitch.conf; mount -t tmpfs none /var/run; mount --bind etc /etc";
+    for (error, code) in [("servfail", 2), ("nxdomain", 3)] {
+        let fault = format!(r#"{{"lookups": {{"nodes": ["n0"], "error": "{error}"}}}}"#);
+        assert_fault_like_linux("lookups.c", &fault, &format!("{resolver}; export RCODE={code}"));
+    }
 }

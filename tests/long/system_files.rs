@@ -7,6 +7,8 @@ mod connections;
 mod errors;
 mod faults;
 mod http;
+mod machines;
+mod one_client;
 mod roles;
 mod scenarios;
 mod small_failures;

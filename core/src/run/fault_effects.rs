@@ -5,6 +5,7 @@
 use super::Summary;
 use crate::base::id::{Members, NodeSet};
 use crate::scenario::Scenario;
+use crate::sim::fault::program::{FaultNeed, ProgramFault, program_fault};
 use crate::sim::fault::{Activity, AimedFault, Fault, FaultKind};
 
 /// What a fault did in a run.
@@ -58,14 +59,26 @@ pub enum NoEffectCause {
     NoClientPrograms,
     /// An action has not run, or has not exited with status 0.
     ActionFailed,
-    /// The fault affects connections or servers, but the nodes are no programs.
+    /// The fault affects sockets, files or processes, but the nodes are no programs.
     NoPrograms,
-    /// A reset has waited in vain.
+    /// A reset or a silent drop has waited in vain.
     NoConnection,
     /// No data arrived that could be split.
     NoTcpData,
     /// A stop has found its servers down, or already stopping.
     NoServer,
+    /// No program ran, or read its clock often enough.
+    ClockUnread,
+    /// The programs needed no more space than was left.
+    NoSpaceNeeded,
+    /// No program asked the name server about another host.
+    NoLookups,
+    /// A node was killed, but has kept its address.
+    FixedAddress,
+    /// There was no child process to kill.
+    NoChild,
+    /// No client had enough inputs, or sent a packet through its cut.
+    ClientsIdle,
 }
 
 impl NoEffectCause {
@@ -86,10 +99,18 @@ impl NoEffectCause {
             NoEffectCause::NeverTriggered => "no sync or stall began while it waited",
             NoEffectCause::NoClientPrograms => "the clients are not programs",
             NoEffectCause::ActionFailed => "its command failed, or did not end",
-            NoEffectCause::NoPrograms => "only programs have connections and get signals",
-            NoEffectCause::NoConnection => "it found no TCP connection to reset",
+            NoEffectCause::NoPrograms => "only programs have sockets, files and processes",
+            NoEffectCause::NoConnection => "it found no TCP connection",
             NoEffectCause::NoTcpData => "no TCP data arrived meanwhile",
             NoEffectCause::NoServer => "no server was running on its nodes",
+            NoEffectCause::ClockUnread => "no program read its clock often enough meanwhile",
+            NoEffectCause::NoSpaceNeeded => "no write needed more space than was left",
+            NoEffectCause::NoLookups => "no name was looked up meanwhile",
+            NoEffectCause::FixedAddress => {
+                "it was only a kill, because other hosts do not use the name of its node"
+            }
+            NoEffectCause::NoChild => "it found no such child process",
+            NoEffectCause::ClientsIdle => "its clients had too little to do meanwhile",
         }
     }
 }
@@ -151,11 +172,12 @@ impl Run<'_> {
             | FaultKind::Join(nodes)
             | FaultKind::PauseClients(nodes)
             | FaultKind::Suspend(nodes) => if_absent(nodes),
-            FaultKind::Reset(_) | FaultKind::Split(_) | FaultKind::Stop(_) if !self.has_programs => {
+            program_fault!()
+                if !self.has_programs && FaultNeed::of(&fault.fault) != Some(FaultNeed::VirtualTime) =>
+            {
                 Some(NoEffectCause::NoPrograms)
             }
-            FaultKind::Reset(tcp) | FaultKind::Split(tcp) => if_absent(&tcp.nodes),
-            FaultKind::Stop(stop) => if_absent(&stop.nodes),
+            program_fault!() => if_absent(ProgramFault::of(&fault.fault).nodes),
             FaultKind::CutClients(cut) => if_absent(&cut.nodes),
             FaultKind::Action(action) => if_absent(&action.nodes),
             FaultKind::Busy(busy) => if_absent(&busy.nodes),
@@ -182,9 +204,15 @@ impl Run<'_> {
             }
             FaultKind::CutClients(_) => Some(NoEffectCause::LinksUnused),
             FaultKind::Action(_) => Some(NoEffectCause::ActionFailed),
-            FaultKind::Reset(_) => Some(NoEffectCause::NoConnection),
+            FaultKind::Reset(_) | FaultKind::SilentDrop(_) => Some(NoEffectCause::NoConnection),
             FaultKind::Split(_) => Some(NoEffectCause::NoTcpData),
             FaultKind::Stop(_) => Some(NoEffectCause::NoServer),
+            FaultKind::ClockStep(_) => Some(NoEffectCause::ClockUnread),
+            FaultKind::FullDisk(_) => Some(NoEffectCause::NoSpaceNeeded),
+            FaultKind::Lookups(_) => Some(NoEffectCause::NoLookups),
+            FaultKind::NewAddress(_) => Some(NoEffectCause::FixedAddress),
+            FaultKind::KillChild(_) => Some(NoEffectCause::NoChild),
+            FaultKind::OneClient(_) => Some(NoEffectCause::ClientsIdle),
             FaultKind::Disk(_) => Some(NoEffectCause::MissedSyncs),
             FaultKind::Stall(_) => Some(NoEffectCause::NoStalls),
             FaultKind::Aimed(_) => Some(NoEffectCause::NeverTriggered),

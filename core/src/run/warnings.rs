@@ -405,7 +405,11 @@ fn advice_for(cause: NoEffectCause) -> &'static str {
         NoClientPrograms => "Use --client",
         ActionFailed => "--log-stderr shows its output",
         NoPrograms => "Use a system file",
-        NoConnection | NoTcpData => "Try a longer run, or a higher rate of requests",
+        NoConnection | NoTcpData | ClockUnread | NoSpaceNeeded | ClientsIdle => {
+            "Try a longer run, or a higher rate of requests"
+        }
         NoServer => "Try another seed",
+        NoLookups | FixedAddress => "Let the programs reach each other by name, and not by address",
+        NoChild => "For a program with a single process, use kill",
     }
 }

@@ -34,6 +34,7 @@ pub mod groups;
 pub mod links;
 mod load_ranges;
 pub(crate) mod names;
+pub(crate) mod needs;
 pub mod regions;
 mod rest;
 pub(crate) mod saved_program;
@@ -346,26 +347,6 @@ impl Scenario {
         };
         let Some(path) = self.find_fault(needs_threads, NemesisKind::needs_threads) else { return Ok(()) };
         let text = format!("only the threads of a traced program can stall; {advice}");
-        Err(document.locate_error(ScenarioError::at(path, text)))
-    }
-
-    /// Returns an error if the scenario has faults of TCP connections, for nodes without simulated sockets.
-    #[doc(hidden)]
-    pub fn reject_tcp_faults(&self, document: &Document) -> Result<(), ScenarioError> {
-        let is_fault = |fault: &FaultKind| matches!(fault, FaultKind::Reset(_) | FaultKind::Split(_));
-        let is_kind = |kind| matches!(kind, NemesisKind::Reset | NemesisKind::Split);
-        let Some(path) = self.find_fault(is_fault, is_kind) else { return Ok(()) };
-        let text =
-            "`reset` and `split` need simulated TCP; use a system file, or --bin PROGRAM --virtual --sockets";
-        Err(document.locate_error(ScenarioError::at(path, text)))
-    }
-
-    /// Returns an error if the scenario stops servers, for nodes that have none.
-    #[doc(hidden)]
-    pub fn reject_stops(&self, document: &Document) -> Result<(), ScenarioError> {
-        let is_fault = |fault: &FaultKind| matches!(fault, FaultKind::Stop(_));
-        let Some(path) = self.find_fault(is_fault, |kind| kind == NemesisKind::Stop) else { return Ok(()) };
-        let text = "`stop` needs a server: a role with `run` in a system file, or --server; for other nodes use `kill`";
         Err(document.locate_error(ScenarioError::at(path, text)))
     }
 

@@ -15,7 +15,7 @@ use crate::base::time::Span;
 const KEYWORDS: [&str; 7] = ["rest", "ever", "halves", "ring", "isolate-one", "minority-third", "bridge"];
 
 /// Keys of faults whose text is never a node.
-const KEYS_WITHOUT_NODES: [&str; 5] = ["name", "direction", "during", "fault", "on"];
+const KEYS_WITHOUT_NODES: [&str; 7] = ["name", "direction", "during", "fault", "on", "cut", "error"];
 
 /// Returns what a text is replaced by: a node, or a list of nodes.
 type Meanings<'a> = &'a dyn Fn(&str) -> Option<Value>;

@@ -63,6 +63,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.notify_client_hosts(node, ClientHostEvent::TimedOut(Call::new(operation as u64)));
     }
 
+    fn count_server_starts(&self, id: NodeId) -> u32 {
+        N::client_hosts(&self.config).map_or(0, |hosts| hosts.count_starts(id))
+    }
+
     /// Delivers, queues or drops an input from a client's host, depending on the receiver's state.
     pub(super) fn receive_from_client_host(&mut self, id: NodeId, input: HostedInputOf<N>) {
         if self.fault_injector.is_some() {
@@ -76,7 +80,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 HostedInput::Message(message) => Input::Message(id, message),
                 HostedInput::Timer(timer) => Input::Timer(timer),
             };
+            let start_count = self.count_server_starts(id);
             self.dispatch_input(id, input, Source::Peer(id));
+            if self.count_server_starts(id) > start_count
+                && let Some(reactor) = self.observer.as_mut().and_then(|observer| observer.reactor.as_mut())
+            {
+                // For rules, the restart of a server is as good as that of its node.
+                reactor.see(self.now, &TraceEvent::Start(id, 1));
+            }
         } else if let HostedInput::Message(message) = input {
             self.notify_kernel(id, KernelEvent::Message(&message));
         }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::fault::Skew;
+use super::fault::machine::{ClockStep, Hosts};
 use super::network::{FaultIndex, NodeBits};
 use crate::base::id::NodeId;
 use crate::base::ratio::Rate;
@@ -16,6 +17,8 @@ use crate::base::time::{Offset, Span, Time};
 pub(crate) struct Clocks {
     /// Sorted by the index of the fault. If several faults skew the clock of a node, the last one applies.
     skews: BTreeMap<FaultIndex, ActiveSkew>,
+    /// The steps that are in effect. They add up, also with a skew.
+    steps: BTreeMap<FaultIndex, (NodeBits, Offset)>,
 }
 
 #[derive(Clone, Debug)]
@@ -33,22 +36,37 @@ impl Clocks {
         self.skews.insert(fault, ActiveSkew { nodes, since, offset, rate });
     }
 
-    /// Ends the skew that this fault caused, if any.
+    /// Steps the clocks at once. Only the tracer can wait for a read, and it keeps the clocks of its programs.
+    pub(crate) fn begin_step(&mut self, fault: FaultIndex, step: &ClockStep, node_count: u32) {
+        if step.on != Hosts::Clients {
+            self.steps.insert(fault, (NodeBits::from_nodes(step.nodes.iter(), node_count), step.by));
+        }
+    }
+
+    /// Ends the skew or the step that this fault caused, if any.
     pub(crate) fn end(&mut self, fault: FaultIndex) {
         self.skews.remove(&fault);
+        self.steps.remove(&fault);
     }
 
     /// Returns the time that the node's clock shows.
     #[inline]
     pub(crate) fn local_time(&self, node: NodeId, now: Time) -> Time {
-        if self.skews.is_empty() { now } else { self.skewed_time(node, now) }
+        if self.skews.is_empty() && self.steps.is_empty() { now } else { self.skewed_time(node, now) }
     }
 
-    /// Applies the node's skew, if any. A clock is never set back to time 0, because a node may take that for the start of the cluster.
+    /// Applies the node's skew and steps. A clock is never set back to time 0, because a node may take that for the start of the cluster.
     #[cold]
     fn skewed_time(&self, node: NodeId, now: Time) -> Time {
-        let Some(ActiveSkew { since, offset, rate, .. }) = self.skew_of(node) else { return now };
-        let local = *since + rate.to_local_span(now - *since) + *offset;
+        let skewed = match self.skew_of(node) {
+            Some(ActiveSkew { since, offset, rate, .. }) => {
+                *since + rate.to_local_span(now - *since) + *offset
+            }
+            None => now,
+        };
+        let steps = self.steps.values().filter(|(nodes, _)| nodes.contains(node));
+        let local =
+            skewed + Offset::from_nanos(steps.map(|(_, by)| by.as_nanos()).fold(0, i64::saturating_add));
         local.max(now.min(Time::from_nanos(1)))
     }
 

@@ -15,9 +15,12 @@ mod aimed;
 mod cycles;
 mod duration;
 mod history;
+mod long_outage;
+pub(crate) mod machine;
 mod names;
 mod nemesis;
 mod partition;
+pub(crate) mod program;
 mod schedule;
 pub(crate) mod scope;
 mod stall;
@@ -29,10 +32,12 @@ mod validation;
 pub use super::disk::DiskFault;
 pub use aimed::{Activity, AimedFault, Outage};
 pub use history::FaultHistory;
+use machine::{BadLookups, ChildKill, ClockStep, FullDisk, NewAddress};
 pub use nemesis::{Churn, Nemesis, NemesisKind};
 pub use partition::{DrawnPartition, Group, Partition};
+use program::{node_sets_mut, program_fault};
 pub use stall::StallFault;
-use system::{Action, ClientCut, Stop};
+use system::{Action, ClientCut, OneClient, Stop};
 use tcp::TcpFault;
 
 pub use schedule::{
@@ -123,6 +128,27 @@ pub enum FaultKind {
     /// Sends servers SIGTERM. Each starts again when it has exited and the fault has ended.
     #[doc(hidden)]
     Stop(Stop),
+    /// Steps wall clocks forward or back.
+    #[doc(hidden)]
+    ClockStep(ClockStep),
+    /// Fills the disks of programs: a write is cut short, and then fails with ENOSPC.
+    #[doc(hidden)]
+    FullDisk(FullDisk),
+    /// Lets the DNS look-ups of programs fail, or makes them slow.
+    #[doc(hidden)]
+    Lookups(BadLookups),
+    /// Kills programs, and starts them again with other IP addresses.
+    #[doc(hidden)]
+    NewAddress(NewAddress),
+    /// Drops all further packets of one TCP connection, and tells neither end. New connections work.
+    #[doc(hidden)]
+    SilentDrop(TcpFault),
+    /// Kills one child process of a program.
+    #[doc(hidden)]
+    KillChild(ChildKill),
+    /// Pauses one client program, or cuts it off.
+    #[doc(hidden)]
+    OneClient(OneClient),
 }
 
 /// A clock fault: clocks are ahead or behind by an offset, run too fast or too slowly, or both.
@@ -193,9 +219,12 @@ impl Fault {
                 FaultKind::CutClients(ClientCut { nodes: map_set(cut.nodes), ..cut })
             }
             FaultKind::Action(action) => FaultKind::Action(Action { nodes: map_set(action.nodes), ..action }),
-            FaultKind::Reset(tcp) => FaultKind::Reset(tcp.map_sets(map_set)),
-            FaultKind::Split(tcp) => FaultKind::Split(tcp.map_sets(map_set)),
-            FaultKind::Stop(stop) => FaultKind::Stop(Stop { nodes: map_set(stop.nodes), ..stop }),
+            mut fault @ program_fault!() => {
+                for nodes in node_sets_mut(&mut fault) {
+                    *nodes = map_set(std::mem::take(nodes));
+                }
+                fault
+            }
             FaultKind::Join(nodes) => FaultKind::Join(map_set(nodes)),
             FaultKind::Busy(busy) => FaultKind::Busy(Busy { nodes: map_set(busy.nodes), ..busy }),
             FaultKind::Disk(disks) => FaultKind::Disk(DiskFault { nodes: map_set(disks.nodes), ..disks }),
@@ -222,6 +251,9 @@ impl Fault {
     /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links, clocks, disks, threads and clients,
     /// for an aimed fault, which adds a fault of its own, and for a stop, whose hosts stay up.
     pub fn hosts(&self) -> Option<&NodeSet> {
+        if let FaultKind::NewAddress(new) = &self.fault {
+            return Some(&new.nodes);
+        }
         match &self.fault {
             FaultKind::Crash(nodes)
             | FaultKind::Wipe(nodes)
@@ -241,9 +273,7 @@ impl Fault {
             | FaultKind::PauseClients(_)
             | FaultKind::CutClients(_)
             | FaultKind::Action(_)
-            | FaultKind::Reset(_)
-            | FaultKind::Split(_)
-            | FaultKind::Stop(_) => None,
+            | program_fault!() => None,
         }
     }
 

@@ -119,6 +119,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.network.begin_override(index, Override::new(change, &self.env.members));
         } else if let FaultKind::Skew(skew) = &fault.fault {
             self.env.clocks.begin_skew(index, skew, self.env.members.id_count(), self.now);
+        } else if let FaultKind::ClockStep(step) = &fault.fault {
+            self.env.clocks.begin_step(index, step, self.env.members.id_count());
         } else if let FaultKind::Disk(disks) = &fault.fault {
             self.disks.begin_fault(index, disks);
         } else if let FaultKind::Aimed(_) = &fault.fault {
@@ -138,7 +140,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             FaultKind::Pause(_) | FaultKind::Busy(_) => sim.pause_host(id),
             FaultKind::Join(_) => sim.hosts[id.index()].down_faults += 1,
-            FaultKind::Kill(_) => sim.kill(id),
+            FaultKind::Kill(_) | FaultKind::NewAddress(_) => sim.kill(id),
             FaultKind::Suspend(_) => {
                 sim.backlogs.suspend(id);
                 sim.pause_host(id);
@@ -162,7 +164,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.env.clocks.end(index);
         self.disks.end_fault(index);
         self.for_each_affected_host(index, |sim, id, kind| match kind {
-            FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_) => {
+            FaultKind::Crash(_)
+            | FaultKind::Wipe(_)
+            | FaultKind::Kill(_)
+            | FaultKind::Join(_)
+            | FaultKind::NewAddress(_) => {
                 sim.hosts[id.index()].down_faults -= 1;
             }
             FaultKind::Pause(_) | FaultKind::Busy(_) => sim.end_pause(id),

@@ -11,6 +11,7 @@ use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::node::wire::Payload;
 use crate::sim::Cause;
+use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
@@ -133,9 +134,10 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
         | FaultKind::PauseClients(nodes)
         | FaultKind::Suspend(nodes) => nodes.to_string(),
         FaultKind::CutClients(cut) => cut.describe(),
-        FaultKind::Reset(tcp) => format!("a connection {}{}", tcp.describe_ends(), tcp.describe_moment()),
-        FaultKind::Split(tcp) => format!("TCP data {}", tcp.describe_ends()),
-        FaultKind::Stop(stop) => format!("{} with SIGTERM", stop.nodes),
+        program_fault!() => {
+            return truncate_chars(&words::describe_beginning(&fault.fault), 2 * MAX_TARGET_CHARS)
+                .into_owned();
+        }
         FaultKind::Action(action) => format!("{} on {}", printable(&action.name), action.nodes),
         FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
         FaultKind::Disk(disks) => {

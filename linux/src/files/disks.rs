@@ -23,6 +23,7 @@ mod content;
 mod copies;
 mod disk;
 mod extents;
+mod full;
 mod image;
 mod journal;
 mod lower_layer;
@@ -39,6 +40,7 @@ mod write_back;
 pub(crate) use content::WHOLE_FILE;
 pub use copies::KeptDisks;
 pub(crate) use disk::{Disk, Inode};
+pub use full::SpaceFault;
 pub(crate) use journal::NameChange;
 pub(crate) use lower_layer::with_rights;
 pub(crate) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
@@ -151,6 +153,20 @@ impl Disks {
                 disk.end_sync(SyncOutcome::Durable);
             }
         }
+    }
+
+    /// Sets the fault that fills the disk of a node, if any. One that is already set keeps the space that it has left.
+    pub fn set_space_fault(&self, node: NodeId, fault: Option<SpaceFault>) {
+        let Some(disk) = self.find(node) else { return };
+        let present = &mut lock(&disk).space_fault;
+        if present.map(|fault| fault.id) != fault.map(|fault| fault.id) {
+            *present = fault;
+        }
+    }
+
+    /// Returns the id of that fault, if a program has noticed it since the last call.
+    pub fn take_space_hit(&self, node: NodeId) -> Option<usize> {
+        self.find(node).and_then(|disk| lock(&disk).space_hit.take())
     }
 
     pub fn count_power_losses(&self, node: NodeId) -> u32 {

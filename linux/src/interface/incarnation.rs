@@ -16,6 +16,8 @@ pub struct Incarnation {
     pub node: NodeId,
     /// Number of earlier starts of this node.
     pub restart_count: u32,
+    /// How often the node has got a new address.
+    pub move_count: u32,
     /// The date at which the run begins.
     pub start_date: Date,
 }
@@ -23,7 +25,11 @@ pub struct Incarnation {
 impl Incarnation {
     /// Returns the first start of a node with seed 0.
     pub fn first(node: NodeId) -> Incarnation {
-        Incarnation { seed: 0, node, restart_count: 0, start_date: Date::DEFAULT }
+        Incarnation { seed: 0, node, restart_count: 0, move_count: 0, start_date: Date::DEFAULT }
+    }
+
+    pub fn address(self) -> Ipv4Addr {
+        node_address(self.node, self.move_count)
     }
 
     pub fn key(self) -> Key {
@@ -32,7 +38,8 @@ impl Incarnation {
 }
 
 /// Returns the address of a node or of a client's host: n3 is 10.0.3.1, and n256 is 10.1.0.1.
-pub fn node_address(node: NodeId) -> Ipv4Addr {
+/// Each move to a new address raises the last number.
+pub(crate) fn node_address(node: NodeId, move_count: u32) -> Ipv4Addr {
     let [.., high, low] = node.0.to_be_bytes();
-    Ipv4Addr::new(10, high, low, 1)
+    Ipv4Addr::new(10, high, low, 1 + (move_count % 254) as u8)
 }

@@ -43,6 +43,8 @@ pub(crate) struct VdsoClock {
     uptime_at_zero: i64,
     /// How far the wall clock has moved against the monotonic clock. While this is unknown, each read of it is a system call.
     wall_offset_nanos: Option<i64>,
+    /// Whether each read of the wall clock is a system call anyway, because a fault counts them.
+    traps_wall_reads: bool,
     /// The virtual time of the last `advance_to`, in nanoseconds.
     set_at: u64,
     cpu_nanos_at_set: u64,
@@ -81,6 +83,7 @@ impl VdsoClock {
             skew_nanos,
             uptime_at_zero: FIRST_UPTIME_NANOS,
             wall_offset_nanos: None,
+            traps_wall_reads: false,
             set_at: 0,
             cpu_nanos_at_set: 0,
             charged_reads: 0,
@@ -94,6 +97,7 @@ impl VdsoClock {
     pub(crate) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
         Ok(VdsoClock {
             wall_offset_nanos: self.wall_offset_nanos,
+            traps_wall_reads: self.traps_wall_reads,
             uptime_at_zero: self.uptime_at_zero,
             set_at: self.now(),
             cpu_nanos_at_set: self.read(ClockKind::Cpu),
@@ -127,6 +131,11 @@ impl VdsoClock {
         (self.wall_offset_nanos, self.is_table_outdated) = (Some(nanos), true);
     }
 
+    pub(crate) fn set_traps_wall_reads(&mut self, traps: bool) {
+        self.is_table_outdated |= self.traps_wall_reads != traps;
+        self.traps_wall_reads = traps;
+    }
+
     pub(crate) fn wall_offset_nanos(&self) -> Option<i64> {
         self.wall_offset_nanos
     }
@@ -140,7 +149,8 @@ impl VdsoClock {
         }
         if std::mem::take(&mut self.is_table_outdated) {
             let at_set = |kind| self.origin(kind).saturating_add_unsigned(self.set_at).max(1).cast_unsigned();
-            let wall = self.wall_offset_nanos.map_or(0, |_| at_set(ClockKind::Wall));
+            let is_trapped = self.wall_offset_nanos.is_none() || self.traps_wall_reads;
+            let wall = if is_trapped { 0 } else { at_set(ClockKind::Wall) };
             let table = [self.cpu_nanos_at_set, at_set(ClockKind::Monotonic), wall];
             _ = memory.patch(self.table_address, table.map(u64::to_le_bytes).as_flattened());
         }

@@ -28,6 +28,11 @@ pub(crate) struct Process {
     pub(crate) pid: i32,
     /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
     pub(crate) process_index: u64,
+    /// The index of the process that has started it.
+    pub(crate) parent_index: u64,
+    /// The index of the child of the node's first process from which it descends, or which it is.
+    pub(crate) branch_index: u64,
+    pub(crate) has_had_sigterm: bool,
     /// The name of the program, as in ps(1).
     pub(crate) name: String,
     /// Number of exec calls so far.
@@ -92,6 +97,9 @@ impl Process {
         let mut process = Process {
             pid,
             process_index: 0,
+            parent_index: 0,
+            branch_index: 0,
+            has_had_sigterm: false,
             name: String::new(),
             exec_count: 0,
             rdtsc_count: 0,
@@ -147,7 +155,15 @@ impl Process {
     pub(crate) fn for_child(&self, pid: i32, process_index: u64) -> io::Result<Process> {
         let rng = self.incarnation.key().with(CHILD_STREAM).with(process_index).stream();
         let inherited = self.for_fork(pid, self.incarnation)?;
-        Ok(Process { process_index, rng, timers: KernelTimers::default(), ..inherited })
+        Ok(Process {
+            process_index,
+            rng,
+            parent_index: self.process_index,
+            branch_index: if self.process_index == 0 { process_index } else { self.branch_index },
+            has_had_sigterm: false,
+            timers: KernelTimers::default(),
+            ..inherited
+        })
     }
 
     /// Adapts the state after exec. The process has new memory, and is stopped at its first instruction.

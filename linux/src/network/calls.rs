@@ -320,7 +320,7 @@ impl SocketTable {
             (SOL_SOCKET, libc::SO_PEERCRED) => &[0, -1, -1],
             (IPPROTO_IP, libc::IP_MTU) => match socket.remote {
                 Some(remote) => {
-                    &[interface_for(self.node, remote.ip()).mtu.min(u16::MAX.into()).cast_signed()]
+                    &[interface_for(self.address, remote.ip()).mtu.min(u16::MAX.into()).cast_signed()]
                 }
                 None => return fail(libc::ENOTCONN),
             },

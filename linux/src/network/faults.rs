@@ -1,5 +1,7 @@
 //! The faults that hit the TCP connections of one host during a step. This module knows no scenario, and no times of faults.
 
+use std::collections::BTreeSet;
+
 use nix::libc::{ECONNRESET, EPIPE};
 use rumormill_core::base::id::NodeSet;
 use rumormill_core::base::rng::Key;
@@ -28,6 +30,8 @@ pub struct ConnectionFault {
 pub enum ConnectionEffect {
     /// One connection is reset, at this moment or else at once.
     Reset(Option<ResetMoment>),
+    /// One connection loses all packets, from this moment or else from now on.
+    Drop(Option<ResetMoment>),
     /// The data from the peers reaches the program in parts.
     Split,
 }
@@ -35,26 +39,41 @@ pub enum ConnectionEffect {
 #[derive(Debug, Default)]
 pub(crate) struct ConnectionFaults {
     active: Vec<ConnectionFault>,
+    /// The connections that lose all packets.
+    pub(super) dropped: BTreeSet<Endpoints>,
     /// The ids of the faults that have hit.
     pub(crate) hits: Vec<usize>,
 }
 
 impl ConnectionFault {
-    /// Returns whether the fault has this effect on a connection. No fault reaches one within a host.
-    fn covers(&self, effect: ConnectionEffect, (local, remote): Endpoints) -> bool {
+    /// Returns whether the fault ends a connection at this moment. `None` stands for at once.
+    fn breaks_at(&self, moment: Option<ResetMoment>) -> bool {
+        [ConnectionEffect::Reset(moment), ConnectionEffect::Drop(moment)].contains(&self.effect)
+    }
+
+    /// Returns whether the fault may hit a connection. No fault reaches one within a host.
+    fn covers(&self, (local, remote): Endpoints) -> bool {
         let is_peer = address_to_node(remote.ip()).is_some_and(|host| {
             if host.0 >= FIRST_CLIENT_HOST { self.has_clients } else { self.peers.contains(host) }
         });
-        self.effect == effect && is_peer && local.ip() != remote.ip()
+        is_peer && local.ip() != remote.ip()
     }
 }
 
 impl ConnectionFaults {
+    /// Returns whether a packet belongs to a dropped connection. A new one with the same endpoints works.
+    pub(super) fn drops(&mut self, packet: &Packet, endpoints: Endpoints) -> bool {
+        if packet.kind == PacketType::Open {
+            self.dropped.remove(&endpoints);
+        }
+        !packet.is_datagram() && self.dropped.contains(&endpoints)
+    }
+
     /// Tells a connection whether to split the data of a packet that it is about to receive.
     pub(super) fn prepare_split(&mut self, connection: &mut Connection, packet: &Packet) {
         connection.split.key = None;
         for fault in &self.active {
-            if fault.covers(ConnectionEffect::Split, connection.endpoints) {
+            if fault.effect == ConnectionEffect::Split && fault.covers(connection.endpoints) {
                 connection.split.key = Some(fault.key);
                 if packet.data.len() > 1 && !connection.is_orphan {
                     self.hits.push(fault.id);
@@ -65,53 +84,55 @@ impl ConnectionFaults {
 }
 
 impl SocketTable {
-    /// Replaces the faults, and carries out the resets that wait for nothing. Returns whether a connection was reset.
+    /// Replaces the faults, and carries out those that wait for nothing. Returns whether one has hit.
     pub(crate) fn set_faults(&mut self, faults: Vec<ConnectionFault>) -> bool {
-        const AT_ONCE: ConnectionEffect = ConnectionEffect::Reset(None);
-        let (immediate, others): (Vec<_>, _) = faults.into_iter().partition(|fault| fault.effect == AT_ONCE);
+        let (immediate, others): (Vec<_>, _) = faults.into_iter().partition(|fault| fault.breaks_at(None));
         self.faults.active = others;
 
-        let mut has_reset = false;
+        let mut has_hit = false;
         for fault in immediate {
-            let in_use =
-                self.connections.iter().filter(|each| each.phase == Phase::Established && !each.is_orphan);
+            let in_use = self.connections.iter().filter(|each| !each.is_orphan);
             let mut candidates = Vec::from_iter(in_use.map(|connection| connection.endpoints));
-            candidates.retain(|endpoints| fault.covers(AT_ONCE, *endpoints));
+            candidates.retain(|endpoints| fault.covers(*endpoints) && self.is_working(*endpoints));
             if !candidates.is_empty() {
-                has_reset |= self.reset_for_fault(fault.id, fault.key.stream().pick_one(&candidates));
+                self.break_connection(&fault, fault.key.stream().pick_one(&candidates));
+                has_hit = true;
             }
         }
-        has_reset
+        has_hit
     }
 
-    /// Resets a connection if a fault waits for this moment. Returns whether one did.
-    pub(super) fn reset_at(&mut self, moment: ResetMoment, endpoints: Endpoints) -> bool {
-        let effect = ConnectionEffect::Reset(Some(moment));
-        let Some(index) = self.faults.active.iter().position(|fault| fault.covers(effect, endpoints)) else {
-            return false;
+    /// Resets or drops a connection if a fault waits for this moment. Returns whether one did.
+    pub(super) fn break_at(&mut self, moment: ResetMoment, endpoints: Endpoints) -> bool {
+        let is_due = |fault: &ConnectionFault| {
+            fault.breaks_at(Some(moment)) && fault.covers(endpoints) && self.is_working(endpoints)
         };
-        let has_reset = self.reset_for_fault(self.faults.active[index].id, endpoints);
-        if has_reset {
-            self.faults.active.remove(index);
-        }
-        has_reset
-    }
-
-    /// Returns whether a packet for another host is lost, because a reset has waited for it.
-    pub(super) fn loses_to_reset(&mut self, packet: &Packet) -> bool {
-        packet.kind == PacketType::Data && self.reset_at(ResetMoment::Send, (packet.from, packet.to))
-    }
-
-    /// Ends a connection as if both sides had received a reset. Returns false if it is not established.
-    fn reset_for_fault(&mut self, id: usize, endpoints: Endpoints) -> bool {
-        let Some(connection) =
-            self.connections.activate(endpoints).filter(|each| each.phase == Phase::Established)
-        else {
-            return false;
-        };
-        let errno = if connection.has_received_close { EPIPE } else { ECONNRESET };
-        connection.reset(errno, &mut self.routing_queue);
-        self.faults.hits.push(id);
+        let Some(index) = self.faults.active.iter().position(is_due) else { return false };
+        let fault = self.faults.active.remove(index);
+        self.break_connection(&fault, endpoints);
         true
+    }
+
+    /// Returns whether a packet for another host is lost: its connection is dropped, or a fault has waited for it.
+    pub(super) fn loses_to_fault(&mut self, packet: &Packet) -> bool {
+        let endpoints = (packet.from, packet.to);
+        self.faults.drops(packet, endpoints)
+            || (packet.kind == PacketType::Data && self.break_at(ResetMoment::Send, endpoints))
+    }
+
+    fn is_working(&self, endpoints: Endpoints) -> bool {
+        self.connections.get(endpoints).is_some_and(|connection| connection.phase == Phase::Established)
+            && !self.faults.dropped.contains(&endpoints)
+    }
+
+    /// Drops a connection, or ends it as if both sides had received a reset.
+    fn break_connection(&mut self, fault: &ConnectionFault, endpoints: Endpoints) {
+        self.faults.hits.push(fault.id);
+        if let ConnectionEffect::Drop(_) = fault.effect {
+            self.faults.dropped.insert(endpoints);
+        } else if let Some(connection) = self.connections.activate(endpoints) {
+            let errno = if connection.has_received_close { EPIPE } else { ECONNRESET };
+            connection.reset(errno, &mut self.routing_queue);
+        }
     }
 }

@@ -105,10 +105,12 @@ impl SocketTable {
 
     fn find_interface(&self, request: &GroupRequest) -> Option<Interface> {
         if request.index != 0 {
-            return list_interfaces(self.node).into_iter().find(|interface| interface.index == request.index);
+            return list_interfaces(self.address)
+                .into_iter()
+                .find(|interface| interface.index == request.index);
         }
         let is_own = request.address.is_unspecified() || self.is_local(request.address.into());
-        is_own.then(|| interface_for(self.node, request.address.into()))
+        is_own.then(|| interface_for(self.address, request.address.into()))
     }
 
     fn join_group(&mut self, id: SocketId, group: Ipv4Addr, interface: Option<Interface>) -> io::Result<()> {
@@ -130,7 +132,7 @@ impl SocketTable {
     /// Returns the text of /proc/net/igmp: the groups of each interface, with the number of their members.
     pub(super) fn format_memberships(&self) -> String {
         let mut text = "Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter\n".to_owned();
-        for Interface { index, name, .. } in list_interfaces(self.node) {
+        for Interface { index, name, .. } in list_interfaces(self.address) {
             let mut member_counts = BTreeMap::from([(ALL_HOSTS, 1)]);
             for membership in self.memberships.iter().filter(|each| each.interface_index == index) {
                 *member_counts.entry(membership.group).or_default() += 1;
@@ -161,7 +163,7 @@ impl SocketTable {
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
         let mut local = self.sockets[id].local;
         if !local.ip().is_loopback() {
-            local.set_ip(list_interfaces(self.node)[usize::from(!passes_loopback)].address.into());
+            local.set_ip(list_interfaces(self.address)[usize::from(!passes_loopback)].address.into());
         }
         Ok((local, group))
     }
@@ -184,7 +186,7 @@ impl SocketTable {
     /// Gives each socket that receives a group's datagram a copy. Returns whether one has become readable.
     pub(super) fn receive_from_group(&mut self, packet: &Packet) -> bool {
         let IpAddr::V4(group) = packet.to.ip() else { return false };
-        let interface_index = interface_for(self.node, packet.from.ip()).index;
+        let interface_index = interface_for(self.address, packet.from.ip()).index;
         let has_joined = |socket| self.memberships.contains(&Membership { group, interface_index, socket });
         let is_host_member =
             group == ALL_HOSTS || self.memberships.iter().any(|each| has_joined(each.socket));

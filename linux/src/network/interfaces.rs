@@ -6,12 +6,11 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::OwnedFd;
 
 use nix::libc::{self, IFNAMSIZ};
-use rumormill_core::base::id::NodeId;
 
 use super::addresses::Family;
 use super::caller::{SocketCaller, fail};
 use super::listing::UNIX_LISTING;
-use super::{SocketOutcome, SocketTable, node_address};
+use super::{SocketOutcome, SocketTable};
 use crate::Gap;
 use crate::ptrace::arguments::Message;
 use crate::table::Transfer;
@@ -45,8 +44,8 @@ impl Interface {
 }
 
 /// Returns the loopback interface, and the one that leads to the other nodes.
-pub(super) fn list_interfaces(node: NodeId) -> [Interface; 2] {
-    let (flags, address) = (libc::IFF_UP | libc::IFF_RUNNING | libc::IFF_LOWER_UP, node_address(node));
+pub(super) fn list_interfaces(address: Ipv4Addr) -> [Interface; 2] {
+    let flags = libc::IFF_UP | libc::IFF_RUNNING | libc::IFF_LOWER_UP;
     let [a, b, c, d] = address.octets();
     let loopback = Interface {
         index: 1,
@@ -67,8 +66,8 @@ pub(super) fn list_interfaces(node: NodeId) -> [Interface; 2] {
 }
 
 /// Returns the interface through which packets to `ip` leave, or at which they arrive.
-pub(super) fn interface_for(node: NodeId, ip: IpAddr) -> Interface {
-    list_interfaces(node)[usize::from(!ip.is_loopback())]
+pub(super) fn interface_for(own_address: Ipv4Addr, ip: IpAddr) -> Interface {
+    list_interfaces(own_address)[usize::from(!ip.is_loopback())]
 }
 
 /// Returns a `struct ifreq`.
@@ -92,7 +91,7 @@ impl SocketTable {
         request: u64,
         argument: u64,
     ) -> io::Result<()> {
-        let interfaces = list_interfaces(self.node);
+        let interfaces = list_interfaces(self.address);
         if request == libc::SIOCGIFCONF {
             // A `struct ifconf`: the length of a buffer, and its address. Without a buffer the call only reports the length.
             let [capacity, buffer] = caller.read_words(argument)?;
@@ -137,7 +136,7 @@ impl SocketTable {
         // Sockets that the program has closed must not be listed.
         self.follow_program();
         self.gaps.extend((name == "unix").then_some(UNIX_LISTING));
-        let [loopback, ethernet] = list_interfaces(self.node);
+        let [loopback, ethernet] = list_interfaces(self.address);
         Some(match name {
             "if_inet6" => format!("{:032x} 01 80 10 80       lo\n", 1),
             "ipv6_route" | "igmp6" | "nf_conntrack" => String::new(),

@@ -1,9 +1,8 @@
 //! Answers the requests with which programs list interfaces, addresses, routes and sockets (netlink(7), rtnetlink(7)). None changes anything.
 
-use std::net::Ipv6Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 use nix::libc;
-use rumormill_core::base::id::NodeId;
 
 use super::SocketTable;
 use super::interfaces::{Interface, PREFIX_BITS, QUEUE_LENGTH, list_interfaces};
@@ -59,7 +58,7 @@ impl SocketTable {
                 encode(0, &(libc::NLMSG_ERROR as u16, [&(-errno).to_le_bytes()[..], header].concat()))
             };
             let messages = match protocol {
-                NetlinkProtocol::Route => list_all(self.node, kind, body),
+                NetlinkProtocol::Route => list_all(self.address, kind, body),
                 NetlinkProtocol::SocketDiagnosis => (kind == SOCK_DIAG_BY_FAMILY)
                     .then(|| self.diagnose_sockets(body).into_iter().map(|socket| (kind, socket)).collect()),
             };
@@ -72,7 +71,7 @@ impl SocketTable {
                     }
                     datagrams.push(encode(libc::NLM_F_MULTI, &(libc::NLMSG_DONE as u16, vec![0; 4])));
                 }
-                (false, Some(_)) if kind == libc::RTM_GETLINK => match find_link(self.node, body) {
+                (false, Some(_)) if kind == libc::RTM_GETLINK => match find_link(self.address, body) {
                     Some(interface) => {
                         datagrams.push(encode(0, &describe_link(&interface)));
                         datagrams.extend(has_flag(libc::NLM_F_ACK).then(|| status(0)));
@@ -88,8 +87,8 @@ impl SocketTable {
 }
 
 /// Returns all objects that a request of this type asks for. `None` if the request would change something.
-fn list_all(node: NodeId, kind: u16, body: &[u8]) -> Option<Vec<Message>> {
-    let interfaces = list_interfaces(node);
+fn list_all(own_address: Ipv4Addr, kind: u16, body: &[u8]) -> Option<Vec<Message>> {
+    let interfaces = list_interfaces(own_address);
     let is_for =
         |wanted| body.first().is_none_or(|family| [libc::AF_UNSPEC, wanted].contains(&(*family).into()));
     match kind {
@@ -111,12 +110,12 @@ fn list_all(node: NodeId, kind: u16, body: &[u8]) -> Option<Vec<Message>> {
 }
 
 /// Returns the interface whose index is in a `struct ifinfomsg`, or whose name is in the attributes after it.
-fn find_link(node: NodeId, body: &[u8]) -> Option<Interface> {
+fn find_link(own_address: Ipv4Addr, body: &[u8]) -> Option<Interface> {
     let (index, attributes) = (body.get(4..8)?, body.get(16..)?);
     // A name may lack its final NUL.
     let name =
         find_attribute(attributes, libc::IFLA_IFNAME).and_then(|name| name.split(|byte| *byte == 0).next());
-    list_interfaces(node)
+    list_interfaces(own_address)
         .into_iter()
         .find(|interface| index == interface.index.to_le_bytes() || name == Some(interface.name.as_bytes()))
 }

@@ -29,16 +29,19 @@ impl SocketTable {
         OrphanedSockets(self)
     }
 
-    /// Continues the connections that the node's previous process has left.
+    /// Continues the connections that the node's previous process has left, unless it had another address.
     pub(crate) fn adopt(&mut self, orphans: OrphanedSockets) {
-        self.connections.adopt(orphans.0.connections);
+        if orphans.0.address == self.address {
+            self.connections.adopt(orphans.0.connections);
+            self.faults.dropped.extend(orphans.0.faults.dropped);
+        }
     }
 }
 
 impl OrphanedSockets {
     /// Creates the sockets of a node that has had no process.
-    pub fn none(node: NodeId) -> OrphanedSockets {
-        OrphanedSockets(SocketTable::new(Incarnation::first(node), Default::default()))
+    pub fn none(incarnation: Incarnation) -> OrphanedSockets {
+        OrphanedSockets(SocketTable::new(incarnation, Default::default()))
     }
 
     /// Handles a packet, if there is one. Returns the packets to send with their receivers, and the time until the next step is due.

@@ -59,7 +59,7 @@ impl SocketTable {
 
     fn find_origin(&self, index: [u8; 4], address: IpAddr) -> io::Result<Origin> {
         let index = u32::from_le_bytes(index);
-        let interface = list_interfaces(self.node).into_iter().find(|interface| interface.index == index);
+        let interface = list_interfaces(self.address).into_iter().find(|interface| interface.index == index);
         if index != 0 && interface.is_none() {
             return fail(libc::ENODEV);
         }
@@ -95,7 +95,7 @@ impl SocketTable {
         let options = &self.sockets[id].options;
         let is_for_group = is_group_address(packet.to.ip());
         let interface =
-            interface_for(self.node, if is_for_group { packet.from.ip() } else { packet.to.ip() });
+            interface_for(self.address, if is_for_group { packet.from.ip() } else { packet.to.ip() });
         let index = interface.index.to_le_bytes();
 
         let mut messages = Vec::new();

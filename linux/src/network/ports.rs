@@ -9,7 +9,7 @@ use rumormill_core::base::hash::stable_hash;
 use super::addresses::Family;
 use super::caller::fail;
 use super::groups::is_group_address;
-use super::{Endpoints, SocketId, SocketState, SocketTable, names, node_address};
+use super::{Endpoints, SocketId, SocketState, SocketTable, names};
 
 /// Linux's default range of ephemeral ports.
 const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
@@ -168,23 +168,19 @@ impl SocketTable {
         }
         let socket = &self.sockets[id];
         let is_dns_query = socket.state == SocketState::Udp && remote.port() == names::DNS_PORT;
-        let reaches_node = names::address_to_node(remote.ip()).is_some() && !socket.local.ip().is_loopback();
+        let reaches_node = self.find_host(remote.ip()).is_some() && !socket.local.ip().is_loopback();
         if !self.is_local(remote.ip()) && !reaches_node && !is_dns_query {
             return fail(libc::ENETUNREACH);
         }
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
         let mut local = self.sockets[id].local;
         if !self.is_local(local.ip()) || Family::of(local.ip()) != family {
-            local.set_ip(if remote.ip().is_loopback() {
-                family.loopback()
-            } else {
-                node_address(self.node).into()
-            });
+            local.set_ip(if remote.ip().is_loopback() { family.loopback() } else { self.address.into() });
         }
         Ok((local, remote))
     }
 
     pub(super) fn is_local(&self, ip: IpAddr) -> bool {
-        ip.is_loopback() || ip == node_address(self.node)
+        ip.is_loopback() || ip == self.address
     }
 }

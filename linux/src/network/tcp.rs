@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use nix::libc::{ECONNREFUSED, ECONNRESET, EPIPE, ETIMEDOUT};
+use nix::libc::{ECONNREFUSED, ECONNRESET, EHOSTUNREACH, EPIPE, ETIMEDOUT};
 use rumormill_core::base::hash::IndexMap;
 
 use super::activity::{SimulatorEnd, Written};
@@ -25,6 +25,9 @@ const MAX_UNACKED_SEGMENTS: u64 = 1_024;
 
 /// Number of received bytes outside the program's socket from which on no further segment is acknowledged.
 const MAX_UNDELIVERED_BYTES: usize = 1 << 16;
+
+/// Time after which Linux gives up asking for the hardware address of a neighbour (arp(7)).
+const ARP_TIMEOUT_NANOS: u64 = 3_000_000_000;
 
 /// What the options of a socket mean for its connection.
 #[derive(Clone, Copy, Debug)]
@@ -61,6 +64,8 @@ pub(super) struct Connection {
     pub(super) is_orphan: bool,
     /// Whether this side has called connect(2).
     pub(super) has_opened: bool,
+    /// Whether no host had the peer's address when this side called connect(2).
+    pub(super) is_peer_missing: bool,
     /// When the program last sent data, unless data has arrived since.
     pub(super) last_sent_at: Option<u64>,
     pub(super) has_received_data: bool,
@@ -110,6 +115,7 @@ impl Connection {
             simulator_end: None,
             is_orphan: false,
             has_opened: peer_open.is_none(),
+            is_peer_missing: false,
             last_sent_at: None,
             has_received_data: false,
             timers: Timers::default(),
@@ -235,9 +241,13 @@ impl Connection {
         if std::mem::take(&mut self.is_ack_pending) && !matches!(self.phase, Phase::Failed(_)) {
             outbox.push_back(self.build_packet(PacketType::Ack));
         }
+        if self.is_peer_missing {
+            self.settings.timeouts.connect = ARP_TIMEOUT_NANOS;
+        }
         match self.timers.expire(self.awaited(), &self.settings.timeouts, now) {
             Some(Expiry::Retransmit) => self.retransmit(1, outbox),
             Some(Expiry::Probe) => outbox.push_back(self.build_packet(PacketType::Keepalive)),
+            Some(Expiry::GiveUp) if self.is_peer_missing => self.phase = Phase::Failed(EHOSTUNREACH),
             Some(Expiry::GiveUp) if self.unacked.is_empty() => self.reset(ETIMEDOUT, outbox),
             Some(Expiry::GiveUp) => self.phase = Phase::Failed(ETIMEDOUT),
             None => {}

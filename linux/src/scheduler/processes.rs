@@ -142,6 +142,13 @@ pub(super) fn reap_killed_processes(node: &mut Node) {
     }
 }
 
+/// Kills and reaps one process, while no thread runs.
+pub(crate) fn kill_one(node: &mut Node, pid: i32) {
+    release_robust_mutexes_of_process(node, pid);
+    _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
+    reap_killed_processes(node);
+}
+
 /// Kills and reaps all processes.
 pub(crate) fn kill_all(node: &mut Node) {
     node.scheduler.end_all_watches();

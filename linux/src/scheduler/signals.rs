@@ -88,6 +88,7 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
     match signal {
         // The kernel only checks the call, because it could not tell this signal from that of the watchdog.
         SIGSTOP => real_call.arguments[signal_index] = 0,
+        libc::SIGTERM => recipients.iter().for_each(|pid| node.processes[pid].has_had_sigterm = true),
         SIGKILL => recipients.iter().for_each(|pid| release_robust_mutexes_of_process(node, *pid)),
         _ => {}
     }

@@ -37,7 +37,11 @@ impl Tracer {
             Owner::Refused(errno) => fail(errno),
             Owner::Machine(decode) => match queries::answer(caller.process_mut(), decode(arguments)) {
                 Answer::Returns(result) => Action::Return(result),
-                Answer::ReturnsOrSleeps(result) => caller.return_or_sleep(result),
+                Answer::ReturnsOrSleeps(result) => {
+                    let action = caller.return_or_sleep(result);
+                    self.count_clock_read(&call);
+                    action
+                }
                 Answer::Refused(gap) => {
                     caller.notes().add_gap(gap);
                     fail(EPERM)

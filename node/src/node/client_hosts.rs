@@ -24,6 +24,9 @@ pub trait ClientHosts<N: Node> {
     /// Returns the nodes whose servers should be ready, but are not.
     fn unready_servers(&self) -> Vec<NodeId>;
 
+    /// Returns how often the server of a node has started. The hosts also restart servers on nodes that stay up.
+    fn count_starts(&self, node: NodeId) -> u32;
+
     /// Handles an event, also if the node of the context is down. Returns an input that arrives at this node now.
     fn handle(&self, event: ClientHostEvent<N>, ctx: &mut Context<'_, N>) -> Option<HostedInputOf<N>>;
 }

@@ -2,7 +2,7 @@
 //!
 //! A saved failure has only times. After a change of the program, something else happens at those times, or nothing.
 
-use rumormill_core::internal::is_crash_state;
+use rumormill_core::internal::{FaultTiming, ProgramFault, is_crash_state};
 
 use super::pauses::{end_of, extend_storm, is_outage};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -64,9 +64,7 @@ impl Moments {
     pub(super) fn times_for(&self, scenario: &Scenario, fault: &Fault) -> Vec<Time> {
         let (nodes, latest_start) = match &fault.fault {
             FaultKind::Aimed(aimed) => (Some(&aimed.nodes), end_of(fault).unwrap_or(Time::MAX)),
-            FaultKind::Stop(stop) => (Some(&stop.nodes), fault.at),
-            FaultKind::Reset(tcp) => (Some(&tcp.nodes), fault.at),
-            _ => (fault.hosts(), fault.at),
+            kind => (ProgramFault::find(kind).map(|facts| facts.nodes).or(fault.hosts()), fault.at),
         };
         // Any node may answer for the work of another, so a node without work of its own still has moments.
         let times_of = |moments: &[(Time, NodeId)], is_any_node: bool| -> Vec<Time> {
@@ -113,14 +111,19 @@ pub(super) fn move_fault(scenario: &mut Scenario, index: usize, at: Time) {
     extend_storm(scenario, |_| end);
 }
 
-/// Returns the scenario with stalls, splits, resets and aimed faults that last at least until `end`. They only wait for their chance.
+/// Returns the scenario in which the faults that wait for their chance, such as resets, last at least until `end`.
 pub(super) fn with_longer_waits(mut scenario: Scenario, end: Time) -> Scenario {
     for index in 0..scenario.faults.len() {
         let Fault { at, lasts, fault } = &mut scenario.faults[index];
         if matches!(
             fault,
-            FaultKind::Stall(_) | FaultKind::Aimed(_) | FaultKind::Reset(_) | FaultKind::Split(_)
-        ) {
+            FaultKind::Stall(_)
+                | FaultKind::Aimed(_)
+                | FaultKind::Split(_)
+                | FaultKind::FullDisk(_)
+                | FaultKind::Lookups(_)
+        ) || FaultTiming::Once.is_of(fault)
+        {
             *lasts = lasts.map(|lasts| lasts.max(end.since(*at)));
             extend_storm(&mut scenario, |_| end);
         }

@@ -80,6 +80,7 @@ pub(super) fn is_outage(kind: &FaultKind) -> bool {
             | FaultKind::Wipe(_)
             | FaultKind::Aimed(_)
             | FaultKind::Stop(_)
+            | FaultKind::NewAddress(_)
     )
 }
 

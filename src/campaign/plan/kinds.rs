@@ -2,8 +2,10 @@
 
 use rumormill_core::internal::DEFAULT_KINDS;
 
+use crate::base::time::Span;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::deployment::{Deployment, KindName};
+use crate::failure::Failure;
 use crate::sim::fault::NemesisKind;
 use crate::sim::network::Profile;
 use crate::workload::FaultClass;
@@ -12,9 +14,9 @@ use crate::workload::FaultClass;
 const STRATEGIES: [NemesisKind; 2] = [NemesisKind::Reactive, NemesisKind::Swarm];
 
 /// The kinds that `all` adds to the defaults. It leaves out `wipe`, which destroys synced data, and the variants of crashes and pauses.
-const FURTHER_KINDS: [NemesisKind; 6] = {
+const FURTHER_KINDS: [NemesisKind; 11] = {
     use NemesisKind::*;
-    [Reset, Split, Skew, ClockStep, Disk, CrashInStall]
+    [Reset, Split, Skew, ClockStep, Disk, CrashInStall, FullDisk, Lookups, NewAddress, SilentDrop, KillChild]
 };
 
 pub(crate) fn is_strategy(kind: &NemesisKind) -> bool {
@@ -26,15 +28,17 @@ pub(crate) fn to_class(kind: NemesisKind) -> Option<FaultClass> {
     use NemesisKind::*;
     match kind {
         Partition => Some(FaultClass::Partition),
-        Crash | Churn | Disk | CrashAll | CrashInSync | CrashInStall => Some(FaultClass::Crash),
-        Kill | KillAll | KillInSync | KillInStall | Stop => Some(FaultClass::Kill),
-        Pause | PauseClients => Some(FaultClass::Pause),
+        Crash | Churn | Disk | FullDisk | CrashAll | CrashInSync | CrashInStall => Some(FaultClass::Crash),
+        Kill | KillAll | KillInSync | KillInStall | Stop | NewAddress | KillChild | LongOutage => {
+            Some(FaultClass::Kill)
+        }
+        Pause | PauseClients | OneClient => Some(FaultClass::Pause),
         Wipe => Some(FaultClass::Wipe),
         Flaky => Some(FaultClass::Flaky),
         Slow => Some(FaultClass::Slow),
         Skew | ClockStep => Some(FaultClass::Skew),
         Suspend => Some(FaultClass::Suspend),
-        Stall | SlowSync | Action | Reset | Split | Swarm | Reactive => None,
+        Stall | SlowSync | Action | Reset | Split | SilentDrop | Lookups | Swarm | Reactive => None,
     }
 }
 
@@ -105,18 +109,37 @@ pub(crate) fn list_untried(settings: &Settings) -> Vec<NemesisKind> {
 /// Returns the kinds for which `all` stands.
 fn list_all(settings: &Settings) -> Vec<NemesisKind> {
     let mut kinds = Vec::from_iter(DEFAULT_KINDS.into_iter().filter(|kind| applies(*kind, settings)));
-    let has_sockets = matches!(settings.nodes, NodeKind::Program { has_sockets: true, .. });
     for kind in FURTHER_KINDS {
-        let is_possible = match kind {
-            NemesisKind::Reset | NemesisKind::Split => has_sockets,
-            NemesisKind::Skew => true,
-            _ => applies(kind, settings),
-        };
-        if is_possible && !kinds.contains(&kind) {
+        if is_possible(kind, settings) && !kinds.contains(&kind) {
             kinds.push(kind);
         }
     }
     kinds
+}
+
+/// Returns whether a kind can take effect on the nodes if the user asks for it.
+fn is_possible(kind: NemesisKind, settings: &Settings) -> bool {
+    use NemesisKind::*;
+    match (kind, settings.nodes) {
+        (Skew, _) => true,
+        (Reset | Split | SilentDrop | Lookups, NodeKind::Program { has_sockets, .. }) => has_sockets,
+        // These may restart a program, which without a disk loses all that it has.
+        (NewAddress, NodeKind::Program { has_sockets, has_disks }) => has_sockets && has_disks,
+        (KillChild, NodeKind::Program { has_disks, .. }) => has_disks,
+        _ => applies(kind, settings),
+    }
+}
+
+/// Returns an error if the user asks for a long outage in a run that is too short for one.
+pub(crate) fn check_long_outage(settings: &Settings) -> Result<(), Failure> {
+    let kinds = &settings.faults.kinds;
+    let is_demanded = kinds.contains(&NemesisKind::LongOutage) && !kinds.iter().any(is_strategy);
+    if is_demanded && settings.scenario_file.is_none() && settings.time_limit() < Span::from_secs(60) {
+        return Err(Failure::usage(
+            "--nemesis: `long-outage` needs a run of at least 60 s; try --time-limit 300 --rate 0.2",
+        ));
+    }
+    Ok(())
 }
 
 /// Returns the kinds of the system file, or else those of [`DEFAULT_KINDS`] that apply.
@@ -150,13 +173,14 @@ fn applies(kind: NemesisKind, settings: &Settings) -> bool {
         Skew | Kill => is_rust,
         ClockStep => !is_rust,
         CrashAll | KillAll | CrashInSync | KillInSync | SlowSync | Stall | KillInStall | CrashInStall
-        | Disk => nodes.has_disks(),
-        // A program of `--bin` may have no TCP at all, so it gets these two only on request.
-        Reset | Split => nodes.servers().is_some_and(|servers| {
+        | Disk | FullDisk => nodes.has_disks(),
+        // A program of `--bin` may have no TCP at all, so it gets these only on request.
+        Reset | Split | SilentDrop | LongOutage => nodes.servers().is_some_and(|servers| {
             servers.has_any_server() && (servers.file.is_none() || servers.has_links_to_cut())
         }),
-        Stop => nodes.servers().is_some_and(Deployment::has_servers_to_stop),
-        PauseClients => nodes.has_client_programs(),
+        Lookups => nodes.servers().is_some_and(Deployment::has_any_server),
+        Stop | NewAddress | KillChild => nodes.servers().is_some_and(Deployment::has_servers_to_stop),
+        PauseClients | OneClient => nodes.has_client_programs(),
         Action => nodes.servers().is_some_and(|deployment| !deployment.actions.is_empty()),
         Pause | Suspend | Wipe | Churn | Swarm | Reactive => true,
     }
@@ -205,7 +229,7 @@ mod tests {
         assert!(alone.contains(&CrashInSync), "{alone:?}");
         assert_eq!(
             Vec::from_iter(served.into_iter().filter(|kind| !alone.contains(kind))),
-            [Partition, PauseClients, Reset, Split]
+            [Partition, PauseClients, Reset, Split, OneClient, LongOutage]
         );
     }
 }

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_core::internal::{ProblemKind, Recovery, Timeline, add_warnings};
+use rumormill_core::internal::{ProblemKind, Recovery, Timeline, add_warnings, check_fault_needs};
 
 use super::failure::FollowUp;
 use super::{Args, many_seeds, replay_command};
@@ -76,14 +76,12 @@ pub(super) fn test(
     let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
     let has_skew = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
         || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
-    let has_steps = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::ClockStep));
     let reacts = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Reactive));
     let has_hold = scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Hold { .. }));
     let has_group_bandwidth = scenario.groups.iter().any(|group| group.up.is_some() || group.down.is_some());
     let NetworkConfig { bandwidth, longest: max_message_size, .. } = &scenario.network;
     let virtual_only = [
         (has_skew, "the clocks of real processes cannot be skewed; remove the fault `skew`"),
-        (has_steps, "clocks can step only in virtual time; add --virtual"),
         (reacts, "faults can react only in virtual time; add --virtual"),
         (has_hold, "messages can be held only in virtual time; add --virtual"),
         (has_group_bandwidth, "groups: bandwidth is not limited in real time; add --virtual"),
@@ -94,8 +92,7 @@ pub(super) fn test(
         return Err(Failure::usage(error));
     }
     scenario.reject_stalls(document, "add --virtual").map_err(Failure::bad_scenario)?;
-    scenario.reject_tcp_faults(document).map_err(Failure::bad_scenario)?;
-    scenario.reject_stops(document).map_err(Failure::bad_scenario)?;
+    check_fault_needs(scenario, document, |_| false).map_err(Failure::bad_scenario)?;
     scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
     // A program has no settings in the scenario, so any key below `protocol` is an error.
     let protocol_key = format!("protocol.{}", registry_entry.name);

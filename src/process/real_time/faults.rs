@@ -2,6 +2,8 @@
 
 use std::io;
 
+use rumormill_core::internal::program_fault;
+
 use rustix::process::Signal;
 
 use super::Runner;
@@ -76,9 +78,7 @@ impl Runner<'_> {
                 | FaultKind::PauseClients(_)
                 | FaultKind::CutClients(_)
                 | FaultKind::Action(_)
-                | FaultKind::Reset(_)
-                | FaultKind::Split(_)
-                | FaultKind::Stop(_) => {}
+                | program_fault!() => {}
             }
         }
     }
@@ -107,9 +107,7 @@ impl Runner<'_> {
                 | FaultKind::PauseClients(_)
                 | FaultKind::CutClients(_)
                 | FaultKind::Action(_)
-                | FaultKind::Reset(_)
-                | FaultKind::Split(_)
-                | FaultKind::Stop(_) => {}
+                | program_fault!() => {}
             }
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! The processes of clients: their start, their clocks, their steps and their packets.
 
 use rumormill_core::internal::LineKind;
-use rumormill_linux::{FIRST_CLIENT_HOST, OrphanedSockets};
+use rumormill_linux::{Incarnation, OrphanedSockets};
 
 use super::clients::OpenRequest;
 use super::survivors::Activity;
@@ -13,7 +13,7 @@ use crate::process::http_client::HttpClient;
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::StepInput;
-use crate::process::virtual_time::traced::{TracedOutput, TracedProcess};
+use crate::process::virtual_time::traced::{Host, TracedOutput, TracedProcess};
 use crate::process::virtual_time::{SpawnMode, StartError};
 
 /// Virtual time that a sync takes on the host of a client.
@@ -73,12 +73,25 @@ impl Servers {
         }
     }
 
+    /// Returns the host on which a client runs.
+    pub(super) fn host_of_client(&self, index: usize) -> Host {
+        let client = &self.clients[index];
+        Host { id: if self.has_clients_on_nodes() { client.node } else { client.host() }, node: client.node }
+    }
+
     /// Returns the clocks of the host on which a client runs.
     fn read_client_clocks(&self, index: usize, now: Time) -> ClockReading {
         match self.has_clients_on_nodes() {
             true => self.run.read_clocks(self.clients[index].node, now),
             false => ClockReading::correct(now + self.run.boot_time.unwrap_or(Span::ZERO)),
         }
+    }
+
+    /// A process with a disk cannot be forked, so clients that may start often have none, unless all their paths are private.
+    fn has_client_disks(&self) -> bool {
+        self.has_clients_on_nodes()
+            || self.client_kind == ClientKind::Command
+            || self.deployment.file.is_some()
     }
 
     fn spawn_client(&mut self, index: usize, clocks: ClockReading) -> Result<ClientProcess, StartError> {
@@ -100,11 +113,8 @@ impl Servers {
         };
         self.clients[index].start_count += 1;
         let incarnation = self.machines.incarnation(node, restart_count);
-        // A process with a disk cannot be forked, so clients that may start often have none, unless all their paths are private.
-        let has_disk = node.0 < FIRST_CLIENT_HOST
-            || self.client_kind == ClientKind::Command
-            || self.deployment.file.is_some();
-        let mut traced = match self.machines.disks.as_ref().filter(|_| has_disk) {
+        let disks = if self.has_client_disks() { self.machines.disks.as_ref() } else { None };
+        let mut traced = match disks {
             None if self.run.spawn_mode == SpawnMode::Fork => {
                 pool.client_templates.spawn(&invocation, incarnation)?
             }
@@ -118,7 +128,9 @@ impl Servers {
     /// Gives a client a packet, or its request, or only the time. Starts its process if the request needs one.
     pub(super) fn step_client(&mut self, index: usize, packet: Option<&str>, ctx: &mut NodeContext<'_>) {
         let (me, now) = (ctx.me(), ctx.host_time());
+        let place = self.host_of_client(index);
         let clocks = self.read_client_clocks(index, now);
+        let stepped = self.machines.faults.apply_steps(place, now, clocks);
         let (kind, client) = (self.client_kind, &mut self.clients[index]);
         let is_due = |request: &&mut OpenRequest| {
             !request.is_written
@@ -134,12 +146,18 @@ impl Servers {
         let (mut process, startup) = match client.process.take() {
             Some(process) => (process, Ok(())),
             None if line.is_none() => {
-                let packets = packet.map(|packet| OrphanedSockets::none(host).step(now, Some(packet)).0);
+                let packets = packet
+                    .map(|packet| OrphanedSockets::none(Incarnation::first(host)).step(now, Some(packet)).0);
                 return self.send_client_packets(index, packets.unwrap_or_default(), now);
             }
-            None => match self.spawn_client(index, clocks) {
+            None => match self.spawn_client(index, stepped) {
                 Ok(mut process) => {
+                    // Other clients may be forks, whose templates have run part of the start without faults.
+                    if self.has_client_disks() {
+                        self.machines.faults.begin_step(&mut process.traced, place, now);
+                    }
                     let startup = process.traced.run_until_waiting();
+                    self.machines.faults.end_step(&mut process.traced, place);
                     (process, startup)
                 }
                 Err(error) => return self.report_start_error(error, ctx),
@@ -165,12 +183,11 @@ impl Servers {
         if self.has_clients_on_nodes() {
             process.traced.retry_waits();
             process.traced.tracer.set_stall_pace(self.machines.stalls[me.index()].pace_at(now));
-        } else {
-            self.machines.tcp_faults.begin_step(&mut process.traced, host, now);
         }
-        let clocks = process.to_own_clocks(clocks);
+        self.machines.faults.begin_step(&mut process.traced, place, now);
+        let clocks = process.to_own_clocks(self.machines.faults.apply_steps(place, now, clocks));
         let result = startup.and_then(|()| process.traced.step(clocks, input));
-        self.machines.tcp_faults.end_step(&mut process.traced);
+        self.machines.faults.end_step(&mut process.traced, place);
         self.machines.record_gaps(me, &mut process.traced);
         // The simulator knows only the disks of nodes.
         if let Some(disks) = self.machines.disks.as_ref().filter(|disks| disks.take_new_syncs(host) > 0) {
@@ -194,7 +211,7 @@ impl Servers {
 
     fn apply_client_output(&mut self, index: usize, mut output: TracedOutput, ctx: &mut NodeContext<'_>) {
         let now = ctx.host_time();
-        if let Some(words) = self.find_crashed_child(&output.child_exits, ctx.me()) {
+        if let Some(words) = self.find_crashed_child(&output.child_exits, self.host_of_client(index).id) {
             self.report_crashed_client(index, &words, Vec::new(), ctx);
         }
         self.machines.record_caveats_and_stalls(&mut output, ctx);

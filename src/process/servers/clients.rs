@@ -18,7 +18,6 @@ use crate::node::{Call, ErrorCode, Rejection};
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::line::{shorten_line, type_tag};
 use crate::process::system::ClientKind;
-use crate::sim::fault::FaultKind;
 
 /// Virtual time before a client is started again after an exit, or repeats a final read. It doubles with each failure in a row.
 const FIRST_BACKOFF: Span = Span::from_millis(100);
@@ -103,19 +102,6 @@ impl Servers {
             wake_up: None,
         });
         self.clients.len() - 1
-    }
-
-    /// Returns the end of a fault that pauses a client now.
-    pub(super) fn end_of_pause(&self, index: usize, now: Time) -> Option<Time> {
-        let node = self.clients[index].node;
-        let pauses = self
-            .faults
-            .iter()
-            .filter(|fault| matches!(&fault.fault, FaultKind::PauseClients(nodes) if nodes.contains(node)));
-        pauses
-            .map(|fault| fault.period(self.storm_end))
-            .find(|(start, end)| (*start..*end).contains(&now))
-            .map(|(_, end)| end)
     }
 
     /// Lets the clients that run on a node continue.

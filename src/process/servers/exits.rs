@@ -61,10 +61,11 @@ impl Servers {
         self.run.boot_time.is_none() || self.faults.iter().any(is_felt)
     }
 
-    /// Returns whether an end fails the run wherever it happens. To abort is a right response to a failed sync.
+    /// Returns whether an end fails the run wherever it happens. To abort is a right response to a failed sync, a
+    /// full disk or a lost child.
     pub(super) fn is_fatal(&self, end: ProcessEnd, node: NodeId) -> bool {
         let is_crash = matches!(end, ProcessEnd::Signaled(signal) if FATAL_SIGNALS.contains(&signal));
-        is_crash && !self.machines.has_failed_disk(node)
+        is_crash && !self.machines.has_failed_disk(node) && self.machines.find_excuse(node, end).is_none()
     }
 
     /// Describes the first of these children that has crashed, in words that follow the name of its node or client.
@@ -133,13 +134,14 @@ impl Servers {
         self.report_with_logs(node, now, ViolationKind::FatalSignal, text, logs);
     }
 
-    /// Handles the end of a server if its role or a stop provides for it. Returns whether one does.
+    /// Handles the end of a server if its role or a fault provides for it. Returns whether one does.
     pub(super) fn accept_end(&mut self, ctx: &NodeContext<'_>) -> bool {
         let (me, now, role) = (ctx.me(), ctx.host_time(), self.role_of(ctx.me()));
         let Some(end) = self.find_end_of_server(me).filter(|end| !self.is_fatal(*end, me)) else {
             return false;
         };
         let may_leave = self.may_leave(me, end);
+        let excuse = self.machines.find_excuse(me, end);
         let (start_count, server) = (self.run.startups[me.index()].start_count, &mut self.nodes[me.index()]);
         if server.is_stopping {
             self.end_stop(me, end, now);
@@ -148,6 +150,10 @@ impl Servers {
             server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);
             (server.is_ready, server.ready_at, server.last_end) = (false, None, Some(end));
             self.agenda.add(now + RESTART_DELAY, Event::Start(me, start_count));
+        } else if let Some(fault_end) = excuse {
+            server.is_ready = false;
+            server.ready_at = None;
+            self.agenda.add(fault_end.max(now), Event::Start(me, start_count));
         } else if may_leave {
             server.has_left = true;
             self.note_ready(me, now);
@@ -156,12 +162,13 @@ impl Servers {
         }
         let server = &self.nodes[me.index()];
         if end != ProcessEnd::Exited(0)
+            && excuse.is_none()
             && !server.is_stopping
             && (server.has_left || !self.is_under_faults(now))
         {
             self.outcomes.add_server_error(me, &describe_end(end), self.run.to_scenario_time(now));
         }
-        if end != ProcessEnd::Exited(0) && self.outcomes.may_have_duplicates {
+        if end != ProcessEnd::Exited(0) && excuse.is_none() && self.outcomes.may_have_duplicates {
             self.outcomes
                 .exit_after_duplicate
                 .get_or_insert(format!("the server of {me} {}", describe_end(end)));

@@ -2,6 +2,7 @@
 
 use rumormill_core::internal::{Action, Direction};
 
+use super::one_client::Aim;
 use super::scripts::advise_on_shell_status;
 use super::tasks::TaskEnd;
 use super::{Event, Servers};
@@ -25,13 +26,32 @@ impl Servers {
             }
         };
         match fault {
-            FaultKind::Reset(tcp) if tcp.on.is_none() => return send_timers(&tcp.nodes, Timer::Tick),
+            FaultKind::Reset(tcp) | FaultKind::SilentDrop(tcp) if tcp.on.is_none() => {
+                return send_timers(&tcp.nodes, Timer::Tick);
+            }
+            FaultKind::ClockStep(step) => return send_timers(&step.nodes, Timer::Tick),
+            FaultKind::KillChild(kill) => return send_timers(&kill.nodes, Timer::Tick),
+            FaultKind::OneClient(one) => {
+                self.client_aims.insert(index, Aim::Waiting(one.nth));
+                self.client_cuts.extend(one.cut.map(|_| index));
+            }
             FaultKind::Stop(stop) => send_timers(&stop.nodes, Timer::Stop(at)),
             FaultKind::Action(_) => _ = self.agenda.add(at, Event::Action(index)),
             FaultKind::CutClients(_) => self.client_cuts.push(index),
             _ => return,
         }
         self.untouched_faults.insert(index);
+    }
+
+    /// Notes in the log of the context's node which children faults have killed in its latest step.
+    pub(super) fn log_killed_children(&mut self, ctx: &NodeContext<'_>) {
+        for name in std::mem::take(&mut self.machines.killed_children) {
+            self.write_remark(
+                &"rumormill",
+                &format!("the child process {} gets SIGKILL", printable(&name)),
+                ctx,
+            );
+        }
     }
 
     /// Returns the action that is the fault with this index, and its command. An upgrade has none.
@@ -82,18 +102,23 @@ impl Servers {
     ///
     /// Such packets are not dropped, because no kernel stays to repeat those of a client that has been killed.
     pub(super) fn end_of_client_cuts(&mut self, sender: NodeId, receiver: NodeId, now: Time) -> Time {
-        let (node, direction) = match (self.find_client(sender), self.find_client(receiver)) {
-            (Some(_), None) => (receiver, Direction::Requests),
-            (None, Some(_)) => (sender, Direction::Responses),
+        let (client, node, direction) = match (self.find_client(sender), self.find_client(receiver)) {
+            (Some(client), None) => (client, receiver, Direction::Requests),
+            (None, Some(client)) => (client, sender, Direction::Responses),
             (None, None) | (Some(_), Some(_)) => return now,
         };
         let find_cut = |servers: &Servers, at: Time| {
             servers.client_cuts.iter().find_map(|index| {
                 let fault = &servers.faults[*index];
-                let FaultKind::CutClients(cut) = &fault.fault else { return None };
+                let (nodes, cut) = match &fault.fault {
+                    FaultKind::CutClients(cut) => (&cut.nodes, cut.direction),
+                    FaultKind::OneClient(one) if servers.has_hit_client(*index, client) => {
+                        (&one.nodes, one.cut?)
+                    }
+                    _ => return None,
+                };
                 let (start, end) = fault.period(servers.storm_end);
-                let is_cut =
-                    cut.nodes.contains(node) && [Direction::Both, direction].contains(&cut.direction);
+                let is_cut = nodes.contains(node) && [Direction::Both, direction].contains(&cut);
                 (is_cut && (start..end).contains(&at)).then_some((*index, end))
             })
         };

@@ -184,7 +184,7 @@ impl Servers {
             self.handle_client_line(index, line, ctx);
         }
         self.stop_awaiting_late_response(index, now);
-        if self.is_fatal(end, me) && failure == ProcessFailure::Ended {
+        if self.is_fatal(end, self.host_of_client(index).id) && failure == ProcessFailure::Ended {
             return self.report_crashed_client(index, &describe_end(end), log, ctx);
         }
         let advice = match end {

@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use rumormill_core::internal::script_word;
-use rumormill_linux::node_address;
+use rumormill_linux::Subnet;
 
 use super::tasks::{END_MARK, STDERR_MARK};
 use crate::base::id::{Members, NodeId};
@@ -23,15 +23,13 @@ const SHELL_WORDS: &str =
 /// The script that sends SIGTERM to the server of a node.
 pub(super) const STOP_SERVER: &str = "kill $server 2>/dev/null\n";
 
-/// The script that sends SIGTERM to all processes of a node but its shell.
-pub(super) const STOP_OTHERS: &str = "kill -s TERM -- -1 2>/dev/null\n";
-
 /// What the scripts of one run tell their commands.
 pub(super) struct Scripts {
     deployment: &'static Deployment,
     members: Members,
     /// The variables of `[vary]`, as words for `export`.
     settings: String,
+    subnet: Subnet,
 }
 
 impl Scripts {
@@ -44,12 +42,17 @@ impl Scripts {
             let value = values.iter().find(|value| Some(&value.0) == drawn.get(name)).unwrap_or(&values[0]);
             settings += &format!(" {name}={}", script_word(&value.to_string()));
         }
-        Scripts { deployment, members: scenario.members(), settings }
+        Scripts { deployment, members: scenario.members(), settings, subnet: Subnet::default() }
+    }
+
+    /// Lets the scripts name the addresses that nodes have at the time, and not their first ones.
+    pub(super) fn with_subnet(self, subnet: Subnet) -> Scripts {
+        Scripts { subnet, ..self }
     }
 
     /// Returns the scripts for commands that must not depend on the seed.
     pub(super) fn for_all_seeds(deployment: &'static Deployment, members: Members) -> Scripts {
-        Scripts { deployment, members, settings: String::new() }
+        Scripts { deployment, members, settings: String::new(), subnet: Subnet::default() }
     }
 
     /// Returns the script with which a node's shell begins. The server becomes its first child.
@@ -101,7 +104,7 @@ impl Scripts {
     /// Returns the command that tells programs their node, or the node that they talk to.
     pub(super) fn export_variables(&self, node: NodeId) -> String {
         let (deployment, role) = (self.deployment, self.deployment.role_of(node));
-        let list = |role: RoleId, to_word: fn(NodeId) -> String| {
+        let list = |role: RoleId, to_word: &dyn Fn(NodeId) -> String| {
             deployment.nodes_of(role, &self.members).into_iter().map(to_word).collect::<Vec<_>>().join(" ")
         };
         // Python would keep responses and the last lines of a log in its buffer.
@@ -109,15 +112,15 @@ impl Scripts {
             "export PYTHONUNBUFFERED=1 RUMORMILL_NODE={node} RUMORMILL_INDEX={} RUMORMILL_ADDRESS={} RUMORMILL_NODES='{}' \
              RUMORMILL_ADDRESSES='{}'",
             node.0 - deployment.first_node(role).0,
-            node_address(node),
-            list(role, |node| node.to_string()),
-            list(role, |node| node_address(node).to_string())
+            self.subnet.address_of(node),
+            list(role, &|node| node.to_string()),
+            list(role, &|node| self.subnet.address_of(node).to_string())
         );
         if deployment.file.is_some() {
             command += &format!(" RUMORMILL_ROLE={}", deployment.role_name(role));
             for role in deployment.role_ids() {
                 let suffix = deployment.role_name(role).to_ascii_uppercase().replace('-', "_");
-                command += &format!(" RUMORMILL_NODES_{suffix}='{}'", list(role, |node| node.to_string()));
+                command += &format!(" RUMORMILL_NODES_{suffix}='{}'", list(role, &|node| node.to_string()));
             }
         }
         command + &self.settings

@@ -1,7 +1,8 @@
 //! Graceful stops of servers, for the fault `stop` and for rolling upgrades: SIGTERM, SIGKILL after a time of grace, and a new start.
 //!
-//! SIGTERM goes to the first process of the server. Once that has ended, all processes that it has left get it. So the signal reaches a
-//! server below a script, and a server that is the first process stops its workers in its own order.
+//! SIGTERM goes to the first process of the server. Once that has ended, each process gets it whose parent has
+//! ended, unless it has had it. So the signal reaches a server below a script once, and the server stops its
+//! workers in its own order.
 
 use rumormill_core::internal::{ProcessEnd, Stop, WarningKind};
 use signal_hook::consts::SIGTERM;
@@ -17,14 +18,16 @@ use crate::process::virtual_time::nodes::Machines as _;
 use crate::process::virtual_time::stepped_process::StepInput;
 use crate::sim::fault::FaultKind;
 
+/// Maximum number of times that a stop passes SIGTERM on. A process may start another one at each signal.
+const MAX_ROUNDS: usize = 16;
+
 /// The stop of a server that has got SIGTERM.
-#[derive(Clone, Copy)]
 pub(super) struct Shutdown {
     grace: Span,
     /// The earliest time of the next start.
     down_until: Time,
-    /// Whether the processes that the first one has left have got SIGTERM, too.
-    has_reached_all: bool,
+    /// The processes to which SIGTERM has been passed on, in each round.
+    rounds: Vec<Vec<i32>>,
 }
 
 /// What a warning about a stop is about.
@@ -86,7 +89,7 @@ impl Servers {
 
     fn send_sigterm(&mut self, label: &str, grace: Span, down_until: Time, ctx: &mut NodeContext<'_>) {
         let me = ctx.me();
-        self.nodes[me.index()].shutdown = Some(Shutdown { grace, down_until, has_reached_all: false });
+        self.nodes[me.index()].shutdown = Some(Shutdown { grace, down_until, rounds: Vec::new() });
         let end_of_grace = Timer::EndOfGrace(self.run.startups[me.index()].start_count);
         self.agenda.add(ctx.host_time() + grace, Event::Timer(me, end_of_grace));
 
@@ -94,15 +97,26 @@ impl Servers {
         self.step(StepInput::Script(scripts::STOP_SERVER), ctx);
     }
 
-    /// Passes SIGTERM on to the other processes of the context's node, if its first one has just ended in a stop.
+    /// Passes SIGTERM on to the orphans of the context's node, if its first process has ended in a stop.
     pub(super) fn stop_remaining_processes(&mut self, ctx: &mut NodeContext<'_>) {
         if let Some(shutdown) = &mut self.nodes[ctx.me().index()].shutdown
-            && !shutdown.has_reached_all
+            && shutdown.rounds.len() < MAX_ROUNDS
             && let Some(shell) = self.machines.processes.get(&ctx.me())
             && shell.tracer.first_child_status().is_some()
         {
-            shutdown.has_reached_all = true;
-            self.step(StepInput::Script(scripts::STOP_OTHERS), ctx);
+            let mut orphans = shell.tracer.list_relatives();
+            orphans.retain(|process| {
+                // The shell may stall before it sends the signal.
+                let is_listed = shutdown.rounds.iter().any(|round| round.contains(&process.id));
+                !process.has_own_parent && !process.has_had_sigterm && !is_listed
+            });
+            if orphans.is_empty() {
+                return;
+            }
+
+            shutdown.rounds.push(orphans.iter().map(|process| process.id).collect());
+            let ids = Vec::from_iter(orphans.iter().map(|process| process.id.to_string())).join(" ");
+            self.step(StepInput::Script(&format!("kill {ids} 2>/dev/null\n")), ctx);
         }
     }
 
@@ -155,7 +169,8 @@ impl Servers {
     }
 
     fn schedule_start_after_stop(&mut self, node: NodeId, now: Time) {
-        let at = self.nodes[node.index()].shutdown.map_or(now, |shutdown| shutdown.down_until.max(now));
+        let at =
+            self.nodes[node.index()].shutdown.as_ref().map_or(now, |shutdown| shutdown.down_until.max(now));
         self.agenda.add(at, Event::Start(node, self.run.startups[node.index()].start_count));
     }
 }

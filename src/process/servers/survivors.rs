@@ -3,7 +3,7 @@
 //! Final requests come from a new process with the same name, address and disk. A survivor that may be broken is frozen meanwhile: it gets
 //! no time and no packets, so it cannot change what the checks see.
 
-use rumormill_core::internal::{WarningKind, WarningTopic, describes_state};
+use rumormill_core::internal::{FaultTiming, ProgramFault, WarningKind, WarningTopic, describes_state};
 
 use super::client_processes::ClientProcess;
 use super::clients::QUICK_RETRIES;
@@ -138,7 +138,8 @@ impl Servers {
         let node = self.clients[index].node;
         let has_lost_server = self.list_faults_between(activity.asked_at, now).any(|fault| {
             matches!(&fault.fault, FaultKind::Kill(nodes) | FaultKind::Crash(nodes) if nodes.contains(node))
-                || matches!(&fault.fault, FaultKind::Stop(stop) if stop.nodes.contains(node))
+                || ProgramFault::find(&fault.fault)
+                    .is_some_and(|facts| facts.timing == FaultTiming::Outage && facts.nodes.contains(node))
         });
         let has_reason = self.deployment.clients.must_recover
             || activity.error.is_some()
@@ -222,10 +223,13 @@ impl Servers {
             return self.await_late_response(index, now + LATE_RESPONSE_TIME);
         }
         // A process that has sent packets may only have been waiting for the server.
-        let was_paused = self
-            .list_faults_between(activity.asked_at, now)
-            .any(|fault| matches!(fault.fault, FaultKind::PauseClients(_)));
-        if is_survivor && !activity.has_sent_packets && !was_paused {
+        let was_delayed = self.list_faults_between(activity.asked_at, now).any(|fault| {
+            matches!(
+                fault.fault,
+                FaultKind::PauseClients(_) | FaultKind::OneClient(_) | FaultKind::Lookups(_)
+            )
+        });
+        if is_survivor && !activity.has_sent_packets && !was_delayed {
             self.suspect_process(index);
         }
         self.kill_client(index, now);

@@ -34,6 +34,9 @@ const TIMER_SENDER: &str = "lockstep";
 /// Latency of a message from a node to itself.
 const SELF_SEND_LATENCY: Span = Span::from_nanos(1);
 
+/// Time from the end of a fault to the start of a program that has exited because of it.
+const MIN_RESTART_DELAY: Span = Span::from_millis(1);
+
 pub(super) struct MessageNodes {
     run: RunState,
     machines: Box<dyn Machines>,
@@ -85,6 +88,7 @@ impl Nodes for MessageNodes {
             Err(StartError::NotStarted(error)) if open_file_limit::is_exhaustion(&error) => {
                 self.run.report_spawn_failure(error, ctx);
             }
+            Err(StartError::Exited(_)) if self.restart_if_excused(ProcessEnd::Exited(1), ctx) => {}
             Err(error) => self.run.report_violation(
                 ViolationKind::Ended,
                 UnsupportedProgram::from(error).to_string(),
@@ -128,9 +132,8 @@ impl Nodes for MessageNodes {
                     None => self.send_line(service.name(), &body, ctx),
                 }
             }
-            Input::Timer(
-                Timer::Task(_) | Timer::Client(_) | Timer::Start(_) | Timer::Stop(_) | Timer::EndOfGrace(_),
-            )
+            Input::Timer(Timer::Start(_)) => self.start(ctx),
+            Input::Timer(Timer::Task(_) | Timer::Client(_) | Timer::Stop(_) | Timer::EndOfGrace(_))
             | Input::Topology => {}
         }
     }
@@ -265,8 +268,16 @@ impl MessageNodes {
         }
     }
 
+    /// If a fault excuses the end of the node's program, starts it again after that fault. Returns whether one does.
+    fn restart_if_excused(&mut self, end: ProcessEnd, ctx: &mut NodeContext<'_>) -> bool {
+        let Some(at) = self.machines.find_excuse(ctx.me(), end) else { return false };
+        let start_count = self.run.startups[ctx.me().index()].start_count;
+        ctx.set_timer(Timer::Start(start_count), at.since(ctx.host_time()) + MIN_RESTART_DELAY);
+        true
+    }
+
     /// Reports a process that has failed to handle an input, with the end of its stderr.
-    fn report_failure(&mut self, failure: ProcessFailure, ctx: &NodeContext<'_>) {
+    fn report_failure(&mut self, failure: ProcessFailure, ctx: &mut NodeContext<'_>) {
         if !self.machines.is_to_blame(&mut self.run, failure, ctx) {
             return;
         }
@@ -282,6 +293,9 @@ impl MessageNodes {
         };
         process.stderr_log.flush();
         let (stderr, last_input) = (process.stderr_log.last_lines(), process.last_input.to_text());
+        if failure == ProcessFailure::Ended && self.restart_if_excused(end, ctx) {
+            return;
+        }
         let (node, at) = (ctx.me(), ctx.host_time());
         self.run.incidents.failures.push(ProgramFailure { node, at, end, stderr, last_input });
         self.run.report_violation(kind, text, ctx);

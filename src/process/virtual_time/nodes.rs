@@ -6,7 +6,9 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rumormill_core::internal::{ClientHosts, Hang, ProgramDisks, ProgramIncidents, Recovery, WarningKind};
+use rumormill_core::internal::{
+    ClientHosts, Hang, ProcessEnd, ProgramDisks, ProgramIncidents, Recovery, WarningKind,
+};
 use serde::{Deserialize, Serialize};
 
 use super::StartError;
@@ -148,6 +150,11 @@ pub(crate) trait Machines: Send {
     /// Returns whether a fault has made a sync of the node fail.
     fn has_failed_disk(&self, _: NodeId) -> bool {
         false
+    }
+
+    /// If a full disk or the loss of a child excuses this end of a process, returns when that fault is over.
+    fn find_excuse(&self, _: NodeId, _: ProcessEnd) -> Option<Time> {
+        None
     }
 
     /// Returns whether the failure of a step is the program's. If the system could not spawn it, records that.

@@ -73,9 +73,12 @@ pub(crate) struct NodeStartup {
 ///
 /// Without disks, an answer that waited for a partition to end stays a violation, because it silences the node in Maelstrom.
 fn may_delay_nodes(setup: &Setup<ExternalNode>, system: &System) -> bool {
-    use FaultKind::{Aimed, Busy, Disk, Pause, Stall, Suspend};
+    use FaultKind::{Aimed, Busy, Disk, KillChild, Lookups, Pause, Stall, Suspend};
     let is_delay = |fault: &Fault| {
-        matches!(fault.fault, Pause(_) | Suspend(_) | Busy(_) | Stall(_) | Disk(_) | Aimed(_))
+        matches!(
+            fault.fault,
+            Pause(_) | Suspend(_) | Busy(_) | Stall(_) | Disk(_) | Aimed(_) | Lookups(_) | KillChild(_)
+        )
     };
     let has_faults = !setup.faults.is_empty() || !setup.deviations.is_empty();
     (has_faults && system.disk.is_some())

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::{LogSink, NodeLabels};
+use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, check_fault_needs};
 
 use super::resolve::{check_references, resolve};
 use super::single_run::{Extras, RunResult, SingleRun};
@@ -54,12 +54,7 @@ impl Protocol for ExternalProtocol {
         if let Some(deployment) = self.pool.system.file() {
             check_references(&scenario, deployment).map_err(|error| document.locate_error(error))?;
         }
-        if !self.pool.system.has_sockets {
-            scenario.reject_tcp_faults(document)?;
-        }
-        if !self.pool.system.deployment().is_some_and(|deployment| deployment.has_any_server()) {
-            scenario.reject_stops(document)?;
-        }
+        check_fault_needs(&scenario, document, |need| is_met(need, &self.pool.system))?;
         match &self.pool.system.disk {
             None => scenario.reject_disks(document)?,
             Some(disk) if disk.grace.is_some() => check_grace(&scenario)?,
@@ -78,6 +73,7 @@ impl Protocol for ExternalProtocol {
             return Err(document.locate_error(ScenarioError::at("start_date", text)));
         }
         if launcher.is_lockstep() {
+            check_fault_needs(&scenario, document, |need| need != FaultNeed::Tracer)?;
             scenario
                 .reject_stalls(document, "this program speaks the lockstep protocol, so remove the fault")?;
         }
@@ -134,6 +130,17 @@ impl Protocol for ExternalProtocol {
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
         Box::new(ExternalTrials { protocol: self, scenario: scenario.clone() })
+    }
+}
+
+/// Returns whether programs have what a fault needs. Whether they are traced is known only once one has started.
+fn is_met(need: FaultNeed, system: &System) -> bool {
+    match need {
+        FaultNeed::VirtualTime | FaultNeed::Tracer => true,
+        FaultNeed::Sockets => system.has_sockets,
+        FaultNeed::Disk => system.disk.is_some(),
+        FaultNeed::Server => system.deployment().is_some_and(|deployment| deployment.has_any_server()),
+        FaultNeed::Clients => system.deployment().is_some_and(|deployment| deployment.clients.run.is_some()),
     }
 }
 

@@ -23,14 +23,15 @@ mod client_templates;
 mod endless_loops;
 mod fork_server;
 mod hangs;
+mod host_faults;
 mod inspections;
 mod machines;
 mod pool;
 mod probe;
 mod stalls;
 mod startup;
-mod tcp_faults;
 
+pub(crate) use host_faults::Host;
 pub(crate) use machines::TracedMachines;
 pub(crate) use pool::TracedPool;
 pub(super) use pool::start_probe;

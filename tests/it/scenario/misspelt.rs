@@ -56,14 +56,10 @@ const ALTERNATIVES: [(&str, &str); 26] = [
 /// Changes to `everything.json` for other protocols. A null removes the key.
 const OTHERS: [&str; 19] = [
     r#"{ "protocol": { "requests": {} }, "workload": { "requests": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
-         "tested_program": { "system": "." }, "nemesis": { "kinds": ["action", "reactive", "crash", "reset", "split", "stop", "clock-step"] },
+         "tested_program": { "system": "." }, "nemesis": { "kinds": ["action", "reactive", "crash"] },
          "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "checks": ["sums"], "vary": { "SYNC": [0, 1] },
                      "settings": { "SYNC": 1 }, "final_requests": [], "load_arguments": [0, 1], "failure": "" },
          "faults": [{ "at": "1s", "fault": { "action": { "name": "compact", "nodes": ["n0"] } } },
-                    { "at": "1s", "fault": { "reset": { "nodes": ["n0"], "peers": ["n1"], "on": "open" } } },
-                    { "at": "2s", "fault": { "reset": { "nodes": ["n0"], "clients": true, "on": "send" } } },
-                    { "at": "1s", "fault": { "split": { "nodes": ["n0"] } } },
-                    { "at": "1s", "fault": { "stop": { "nodes": ["n0"], "grace": "2s" } } },
                     { "at": "1s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "both" } } },
                     { "at": "2s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "requests" } } },
                     { "at": "3s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "responses" } } }] }"#,

@@ -1,4 +1,4 @@
-//! The faults `reset` and `split`.
+//! The faults `reset`, `split` and `silent_drop`.
 
 use super::{CommandOutput, IDLE, Workspace, assert_says, read_saved, run, run_faults, skip_without, system};
 
@@ -47,6 +47,22 @@ fn a_split_cuts_the_data_of_both_directions_while_it_lasts() {
         run_faults(&workspace, r#"{"at": "0.6s", "for": "0.9s", "fault": {"split": {"nodes": ["db"]}}}"#);
     assert_eq!(count_lines(&output, "in parts"), [3, 3]);
     assert_eq!(count_lines(&output, "damaged"), [0, 0]);
+}
+
+#[test]
+fn a_dropped_connection_stays_silent_until_tcp_gives_up_and_a_new_one_works() {
+    let Some(workspace) = pair("") else { return };
+    let drop = r#"{"at": "0.6s", "for": "0.1s", "fault": {"silent_drop": {"nodes": ["db"]}}}"#;
+    let silent = run_faults(&workspace, drop);
+    let [_, before] = count_lines(&silent, "whole");
+    assert!(before <= 2 && !silent.stderr.contains("errno"), "{silent:?}");
+
+    let patient = run(&workspace, "run faults.json --log-stderr --set settle=930s");
+    assert_eq!(patient.stderr.matches("errno 110").count(), 1, "{patient:?}");
+
+    let restart = r#"{"at": "1s", "for": "0.1s", "fault": {"kill": ["db", "app"]}}"#;
+    let [_, after] = count_lines(&run_faults(&workspace, &format!("{drop}, {restart}")), "whole");
+    assert!(after > before);
 }
 
 #[test]
@@ -100,7 +116,16 @@ fn a_saved_run_repeats_its_reactive_resets_and_stops() {
 fn nodes_without_sockets_or_servers_are_told_what_a_fault_needs() {
     let Some(workspace) = system("") else { return };
     for nodes in ["--protocol echo", "--bin cat", "--bin cat --virtual"] {
-        for (kind, need) in [("reset", "--sockets"), ("split", "--sockets"), ("stop", "needs a server")] {
+        for (kind, need) in [
+            ("reset", "--sockets"),
+            ("split", "--sockets"),
+            ("stop", "needs a server"),
+            ("silent-drop", "--sockets"),
+            ("lookups", "--sockets"),
+            ("new-address", "--sockets"),
+            ("full-disk", "--disk"),
+            ("one-client", "--client"),
+        ] {
             let output = run(&workspace, &format!("test -w echo {nodes} --nemesis {kind}"));
             assert!(output.code > 2 && output.stderr.contains(need), "{output:?}");
         }

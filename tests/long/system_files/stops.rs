@@ -16,9 +16,14 @@ fn server(command: &str, handler: &str, rest: &str) -> Option<Workspace> {
 
 #[test]
 fn sigterm_reaches_a_server_below_a_script_and_a_daemon() {
-    for command in
-        ["sh server.sh", "sh server.sh; true", "sh server.sh &", r#"trap "exit 3" TERM; sh server.sh & wait"#]
-    {
+    for command in [
+        "sh server.sh",
+        "sh server.sh; true",
+        "sh server.sh &",
+        r#"trap "exit 3" TERM; sh server.sh & wait"#,
+        r#"trap "kill \$!; exit" TERM; sh server.sh & wait"#,
+        r#"sh -c "sh server.sh; true"; true"#,
+    ] {
         let Some(workspace) = server(command, "echo draining; sleep 0.1; echo drained; exit", "") else {
             return;
         };
@@ -81,4 +86,11 @@ fn what_a_server_sends_as_it_exits_arrives() {
                    while True: print(own.recv(9).decode())";
     workspace.write("leave.py", program);
     assert_says(&run_faults(&workspace, STOP), 0, &["peer: goodbye"]);
+}
+
+#[test]
+fn a_server_below_a_script_stops_its_own_workers() {
+    let handler = "sleep 0.1; kill $! && echo orderly; exit";
+    let Some(workspace) = server("sh server.sh; true", handler, "") else { return };
+    assert_says(&run_faults(&workspace, STOP), 0, &["db: orderly"]);
 }

@@ -8,6 +8,7 @@ use super::with_total_topology;
 use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
 use crate::scenario::groups::NodeGroup;
+use crate::sim::fault::program::{node_sets_mut, program_fault};
 use crate::sim::fault::{Fault, FaultKind, Group, Partition};
 use crate::sim::network::LinkOverride;
 
@@ -186,7 +187,7 @@ fn fault_without_nodes(fault: &Fault, removed: &NodeSet) -> Option<Fault> {
         FaultKind::Partition(Partition::Ring { ring }) => *ring = prune(ring)?,
         FaultKind::Partition(Partition::Drawn(_)) => unreachable!("a scenario to be shrunk draws nothing"),
         FaultKind::Link(change) => *change = link_without_nodes(change, removed)?,
-        FaultKind::Reset(tcp) | FaultKind::Split(tcp) if tcp.clients => {
+        FaultKind::Reset(tcp) | FaultKind::Split(tcp) | FaultKind::SilentDrop(tcp) if tcp.clients => {
             tcp.nodes = prune(&tcp.nodes)?;
             tcp.peers = tcp.peers.as_ref().and_then(prune);
         }
@@ -210,8 +211,7 @@ pub(super) fn targets_mut(kind: &mut FaultKind) -> Vec<&mut NodeSet> {
         PauseClients(nodes) => vec![nodes],
         CutClients(cut) => vec![&mut cut.nodes],
         Action(action) => vec![&mut action.nodes],
-        Reset(tcp) | Split(tcp) => std::iter::once(&mut tcp.nodes).chain(&mut tcp.peers).collect(),
-        Stop(stop) => vec![&mut stop.nodes],
+        program_fault!() => node_sets_mut(kind),
         Stall(stall) => vec![&mut stall.nodes],
         Aimed(aimed) => vec![&mut aimed.nodes],
         Cut { from, to } | Hold { from, to } => vec![from, to],

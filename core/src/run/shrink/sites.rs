@@ -354,9 +354,9 @@ fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
         .collect()
 }
 
-/// Returns copies of the fault, each with one node less.
+/// Returns copies of the fault, each with a simpler setting or with one node less.
 fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
-    let mut candidates = Vec::new();
+    let mut candidates = kind.list_simpler();
     for (set_index, nodes) in targets_mut(&mut kind.clone()).into_iter().enumerate() {
         let nodes: Vec<NodeId> = nodes.iter().collect();
         if nodes.len() < 2 {

@@ -3,6 +3,7 @@
 //! Such runs are short, because they are expensive. So each run gets several cycles of a fault and a gap, whatever the interval is.
 
 use super::nemesis::draw_targets;
+use super::program::{ProgramFault, program_fault};
 use super::{Activity, AimedFault, DiskFault, Fault, FaultKind, NemesisKind, Outage, StallFault};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::Stream;
@@ -51,7 +52,8 @@ impl NemesisKind {
             SlowSync => Cycle::SlowSyncs,
             Stall => Cycle::Stalls,
             Partition | Crash | Wipe | Pause | Flaky | Slow | Skew | Kill | Suspend | Churn | Disk
-            | Swarm | PauseClients | Action | Reactive | Reset | Split | Stop | ClockStep => {
+            | Swarm | PauseClients | Action | Reactive | Reset | Split | Stop | ClockStep | OneClient
+            | LongOutage | FullDisk | Lookups | NewAddress | SilentDrop | KillChild => {
                 return None;
             }
         })
@@ -77,6 +79,11 @@ impl NemesisKind {
             | (Some(Cycle::Stalls), FaultKind::Stall(_)) => true,
             (Some(cycle), FaultKind::Aimed(aimed)) => cycle == Cycle::Aimed(aimed.fault, aimed.during),
             (Some(_), _) => false,
+            (None, _) if self == NemesisKind::LongOutage => {
+                [NemesisKind::Partition, NemesisKind::Kill, NemesisKind::Pause]
+                    .iter()
+                    .any(|kind| kind.can_draw(fault))
+            }
             (
                 None,
                 FaultKind::Partition(_)
@@ -88,7 +95,7 @@ impl NemesisKind {
             (None, FaultKind::Link(change)) if change.latency.is_some() => self == NemesisKind::Slow,
             (None, FaultKind::Link(_)) => self == NemesisKind::Flaky,
             (None, FaultKind::PauseClients(_)) => self == NemesisKind::PauseClients,
-            (None, FaultKind::Skew(_)) => matches!(self, NemesisKind::Skew | NemesisKind::ClockStep),
+            (None, program_fault!()) => self == ProgramFault::of(fault).kind,
             (None, _) => self.name() == fault.name(),
         }
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::program::{ProgramFault, program_fault};
 use super::{Fault, FaultKind};
 use crate::base::id::{Members, NodeId};
 use crate::base::time::Time;
@@ -24,7 +25,7 @@ impl FaultLog for FaultHistory<'_> {
                 FaultKind::Skew(skew) => Some(&skew.nodes),
                 FaultKind::Disk(disks) => Some(&disks.nodes),
                 FaultKind::Stall(stall) => Some(&stall.nodes),
-                FaultKind::Stop(stop) => Some(&stop.nodes),
+                program_fault!() => Some(ProgramFault::of(&fault.fault).nodes),
                 _ => fault.hosts(),
             };
             FaultPeriod {

@@ -1,5 +1,6 @@
 //! What faults are called: in scenario files, and in reports.
 
+use super::program::{ProgramFault, program_fault};
 use super::{FaultKind, NemesisKind};
 
 impl NemesisKind {
@@ -33,6 +34,13 @@ impl NemesisKind {
             NemesisKind::Split => "split",
             NemesisKind::Stop => "stop",
             NemesisKind::ClockStep => "clock-step",
+            NemesisKind::OneClient => "one-client",
+            NemesisKind::LongOutage => "long-outage",
+            NemesisKind::FullDisk => "full-disk",
+            NemesisKind::Lookups => "lookups",
+            NemesisKind::NewAddress => "new-address",
+            NemesisKind::SilentDrop => "silent-drop",
+            NemesisKind::KillChild => "kill-child",
         }
     }
 }
@@ -58,9 +66,7 @@ impl FaultKind {
             FaultKind::Aimed(_) => "aimed",
             FaultKind::PauseClients(_) => "pause_clients",
             FaultKind::CutClients(_) => "cut_clients",
-            FaultKind::Reset(_) => "reset",
-            FaultKind::Split(_) => "split",
-            FaultKind::Stop(_) => "stop",
+            program_fault!() => ProgramFault::of(self).key,
             FaultKind::Action(_) => "action",
         }
     }
@@ -85,9 +91,7 @@ impl FaultKind {
             FaultKind::Aimed(aimed) => aimed.description(),
             FaultKind::PauseClients(_) => "pause of the clients",
             FaultKind::CutClients(_) => "cut between clients and servers",
-            FaultKind::Reset(_) => "connection reset",
-            FaultKind::Split(_) => "period of split TCP data",
-            FaultKind::Stop(_) => "stop with SIGTERM",
+            program_fault!() => super::program::words::name_program_fault(self)[0],
             FaultKind::Action(action) if action.name == "upgrade" => "rolling upgrade",
             FaultKind::Action(_) => "action",
             FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {

@@ -6,9 +6,10 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::long_outage::draw_long_outage;
 use super::partition::draw_partition;
-use super::system::{Action, Stop};
-use super::tcp::TcpFault;
+use super::program::draw::draw_settings;
+use super::system::Action;
 use super::{DiskFault, DrawnPartition, Fault, FaultKind, Skew};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::{Chance, Rate};
@@ -77,9 +78,6 @@ impl Churn {
 /// Upper bound of `max_faults`.
 const MAX_SWARM_FAULTS: u32 = 10_000;
 
-/// The longest step of a clock is a second that is doubled so many times.
-const CLOCK_STEP_DOUBLINGS: u64 = 15;
-
 fn default_interval() -> Span {
     Span::from_secs(10)
 }
@@ -143,8 +141,22 @@ pub enum NemesisKind {
     Split,
     /// Some servers get SIGTERM, and SIGKILL if they still run after 10 s. Then they start again.
     Stop,
-    /// The wall clocks of some nodes step forward or back by 1 s to 9 hours, and later return to the right time. It draws `skew` faults.
+    /// The wall clocks of some nodes step forward or back by 1 s to 9 hours, and later return to the right time.
     ClockStep,
+    /// One client program is paused or cut off in the middle of a request, while the others go on.
+    OneClient,
+    /// One partition, kill or pause lasts for most of the run. It needs a time limit of at least a minute.
+    LongOutage,
+    /// The disks of some programs are full for a while.
+    FullDisk,
+    /// The DNS look-ups of some programs fail, or are slow.
+    Lookups,
+    /// One program is killed, and starts again with another IP address.
+    NewAddress,
+    /// One TCP connection of a program loses all further packets, as behind a NAT that has forgotten it.
+    SilentDrop,
+    /// One child process of a program is killed.
+    KillChild,
 }
 
 impl Default for Nemesis {
@@ -251,6 +263,10 @@ impl Nemesis {
                 continue;
             }
             let mut stream = key_of(*kind).stream();
+            if *kind == NemesisKind::LongOutage {
+                faults.extend(draw_long_outage(time_limit, members, &mut stream));
+                continue;
+            }
             if let Some(cycle) = kind.cycle() {
                 faults.extend(cycle.draw(self.interval, time_limit, members, &mut stream));
                 continue;
@@ -347,11 +363,13 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::PauseClients => FaultKind::PauseClients(pick_up_to(stream, third)),
         // Only the system file knows its actions, and their nodes.
         NemesisKind::Action => FaultKind::Action(Action::new("", NodeSet::default())),
-        NemesisKind::Reset => {
-            FaultKind::Reset(TcpFault::new(pick_up_to(stream, 1)).with_drawn_moment(stream))
+        NemesisKind::Reset | NemesisKind::SilentDrop | NemesisKind::NewAddress | NemesisKind::KillChild => {
+            draw_settings(kind, pick_up_to(stream, 1), stream)
         }
-        NemesisKind::Split => FaultKind::Split(TcpFault::new(draw_targets(members, stream))),
-        NemesisKind::Stop => FaultKind::Stop(Stop::new(pick_up_to(stream, third))),
+        NemesisKind::Stop | NemesisKind::ClockStep => draw_settings(kind, pick_up_to(stream, third), stream),
+        NemesisKind::Split | NemesisKind::FullDisk | NemesisKind::Lookups | NemesisKind::OneClient => {
+            draw_settings(kind, draw_targets(members, stream), stream)
+        }
         NemesisKind::Flaky => {
             let (loss, duplicate) = (Chance::new(0.3), Chance::new(0.1));
             FaultKind::Link(LinkOverride { loss, duplicate, ..all_links })
@@ -368,12 +386,6 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             let rate = Rate::new(rate_percent as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
             FaultKind::Skew(Skew { nodes, offset: Offset::from_nanos(millis * 1_000_000), rate })
         }
-        NemesisKind::ClockStep => {
-            let nodes = pick_up_to(stream, third);
-            let least_millis = 1_000 << stream.below(CLOCK_STEP_DOUBLINGS);
-            let millis = (least_millis + stream.below(least_millis)) as i64 * stream.pick_one(&[1, -1]);
-            FaultKind::Skew(Skew { nodes, offset: Offset::from_nanos(millis * 1_000_000), rate: Rate::ONE })
-        }
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),
         NemesisKind::Disk => {
@@ -383,6 +395,7 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         }
         NemesisKind::Churn
         | NemesisKind::Swarm
+        | NemesisKind::LongOutage
         | NemesisKind::Reactive
         | NemesisKind::CrashAll
         | NemesisKind::KillAll

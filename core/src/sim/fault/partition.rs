@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+use super::program::program_fault;
 use super::{Fault, FaultKind};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
@@ -227,9 +228,7 @@ impl Fault {
             | FaultKind::PauseClients(_)
             | FaultKind::CutClients(_)
             | FaultKind::Action(_)
-            | FaultKind::Reset(_)
-            | FaultKind::Split(_)
-            | FaultKind::Stop(_)
+            | program_fault!()
             | FaultKind::Suspend(_) => None,
         }
     }

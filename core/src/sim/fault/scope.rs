@@ -4,9 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use super::system::{Action, ClientCut, Direction};
+use super::machine::{BadLookups, ClockStep, Hosts};
+use super::program::draw::draw_settings;
+use super::system::{Action, ClientCut, Direction, OneClient};
 use super::tcp::TcpFault;
-use super::{DrawnPartition, Fault, FaultKind, Group, Nemesis, Partition};
+use super::{DrawnPartition, Fault, FaultKind, Group, Nemesis, NemesisKind, Partition};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
@@ -24,6 +26,8 @@ pub struct FaultScope {
     pub links: Vec<LinkSet>,
     /// The nodes whose clients may be paused.
     pub served: Vec<NodeId>,
+    /// Whether their clients are programs on hosts of their own.
+    pub has_client_hosts: bool,
     /// The name of each action, with the nodes on which it may run.
     pub actions: Vec<(String, Vec<NodeId>)>,
     /// Whether any TCP connection may have faults, and not only those on `links`.
@@ -61,6 +65,7 @@ impl FaultScope {
             nodes: to_set(&nodes),
             links,
             served: nodes,
+            has_client_hosts: false,
             actions: Vec::new(),
             has_all_connections: true,
         }
@@ -101,6 +106,46 @@ impl FaultScope {
         (clients || peers.is_some()).then_some(TcpFault { peers, clients, ..all })
     }
 
+    /// Draws a fault of programs for a node or its clients. Returns `None` if they are outside the scope.
+    pub(crate) fn draw_at(&self, kind: NemesisKind, node: NodeId, stream: &mut Stream) -> Option<FaultKind> {
+        let mut fault = draw_settings(kind, to_set(&[node]), stream);
+        if let FaultKind::SilentDrop(tcp) = fault {
+            return Some(FaultKind::SilentDrop(TcpFault { on: tcp.on, ..self.connections_of(node)? }));
+        }
+        (self.aim_at_clients(&mut fault, stream) || self.nodes.contains(node)).then_some(fault)
+    }
+
+    /// Gives each fault of one client its nodes, and moves some faults of clocks and look-ups to the clients.
+    /// Returns whether the fault now hits only clients.
+    fn aim_at_clients(&self, fault: &mut FaultKind, stream: &mut Stream) -> bool {
+        match fault {
+            FaultKind::OneClient(OneClient { nodes, cut, .. }) => {
+                let linked = self.links.iter().filter_map(|links| match links {
+                    LinkSet::ToClients(nodes) => Some(nodes),
+                    LinkSet::Within(_) | LinkSet::Between(..) => None,
+                });
+                let linked = Vec::from_iter(linked);
+                match pick(&linked, stream) {
+                    Some(servers) if cut.is_some() => *nodes = to_set(servers),
+                    Some(_) | None => {
+                        *nodes = to_set(&self.served);
+                        *cut = None;
+                    }
+                }
+                true
+            }
+            FaultKind::ClockStep(ClockStep { nodes, on, .. })
+            | FaultKind::Lookups(BadLookups { nodes, on, .. }) => {
+                if self.has_client_hosts && (self.nodes.is_empty() || stream.below(3) == 0) {
+                    *nodes = draw_some(&self.served, stream);
+                    *on = Hosts::Clients;
+                }
+                *on == Hosts::Clients
+            }
+            _ => false,
+        }
+    }
+
     /// Draws the faults of a run that lasts `time_limit`. The nemesis chooses their kinds and times, as for a cluster of only these nodes.
     pub fn draw_faults(&self, nemesis: &Nemesis, seed: u64, time_limit: Span) -> Vec<Fault> {
         let members = Members::all(self.nodes.iter().count().max(1) as u32);
@@ -111,6 +156,9 @@ impl FaultScope {
     /// Gives a fault its target. Returns `None` if the scope has none for its kind.
     fn draw_target(&self, mut fault: Fault, seed: u64) -> Option<Fault> {
         let stream = &mut Key::new(seed, "aim").with(fault.at.as_nanos()).stream();
+        if self.aim_at_clients(&mut fault.fault, stream) {
+            return Some(fault);
+        }
         fault.fault = match fault.fault {
             FaultKind::Partition(_) => draw_cut(pick(&self.links, stream)?, stream),
             FaultKind::Link(change) => {
@@ -118,6 +166,10 @@ impl FaultScope {
                 FaultKind::Link(LinkOverride { between: Some(pick(&sides, stream)?.clone()), ..change })
             }
             FaultKind::Reset(tcp) => FaultKind::Reset(TcpFault {
+                on: tcp.on,
+                ..draw_connections(pick(&self.links, stream)?, stream)
+            }),
+            FaultKind::SilentDrop(tcp) => FaultKind::SilentDrop(TcpFault {
                 on: tcp.on,
                 ..draw_connections(pick(&self.links, stream)?, stream)
             }),

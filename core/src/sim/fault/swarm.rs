@@ -2,6 +2,7 @@
 //!
 //! One bug needs two short crashes within an election, another a long partition without any crash. No fixed mixture makes both likely.
 
+use super::long_outage::draw_long_outage;
 use super::nemesis::{draw_kind, draw_targets};
 use super::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::base::hash::IndexSet;
@@ -12,7 +13,7 @@ use crate::sim::network::Profile;
 use crate::sim::reactive::rules::Effect;
 
 /// The kinds of faults that are drawn if none is named, as far as they apply to the nodes. Seeds shuffle this list, so new kinds go last.
-pub const DEFAULT_KINDS: [NemesisKind; 19] = {
+pub const DEFAULT_KINDS: [NemesisKind; 21] = {
     use NemesisKind::*;
     [
         Partition,
@@ -34,6 +35,8 @@ pub const DEFAULT_KINDS: [NemesisKind; 19] = {
         Reset,
         Split,
         Stop,
+        OneClient,
+        LongOutage,
     ]
 };
 
@@ -135,6 +138,9 @@ impl Nemesis {
         members: &Members,
         stream: &mut Stream,
     ) -> Vec<Fault> {
+        if kind == NemesisKind::LongOutage {
+            return Vec::from_iter(draw_long_outage(fault_window, members, stream));
+        }
         let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
         let max_faults = u64::from(self.max_faults.unwrap_or(MAX_FAULTS_OF_A_KIND));
         let shortest_gap = (fault_window.as_nanos() / max_faults).clamp(1, longest_gap);

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::id::NodeSet;
 use crate::base::time::Span;
+use crate::sim::deviations::{default_nth, is_first};
 
 /// A command of the system file that runs on some nodes, such as a compaction.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -41,6 +42,25 @@ pub enum Direction {
     Requests,
     /// The packets from nodes to clients.
     Responses,
+}
+
+/// A pause or a cut of a single client program, while the others go on.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct OneClient {
+    /// The nodes of which a client is paused, or from which a client is cut off.
+    pub nodes: NodeSet,
+    /// The number of the client, such as 2 for c2. Without this key, it may be any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client: Option<u32>,
+    /// The input before which the fault hits, counted from 1 over the requests, packets and timers of busy clients.
+    #[serde(default = "default_nth", skip_serializing_if = "is_first")]
+    #[schemars(range(min = 1))]
+    pub nth: u32,
+    /// The packets that do not pass. Without this key, the client is paused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cut: Option<Direction>,
 }
 
 /// A graceful stop of servers, as in a deploy.

@@ -1,4 +1,4 @@
-//! The faults of TCP connections: resets, and data that arrives in parts. The simulator records their times, and
+//! The faults of TCP connections: resets, silent drops, and data that arrives in parts. The simulator records their times, and
 //! the sockets of the programs carry them out.
 
 use schemars::JsonSchema;
@@ -20,12 +20,12 @@ pub struct TcpFault {
     /// Whether client programs are at the other end.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub clients: bool,
-    /// What a reset waits for. Without this key, it hits a connection as soon as there is one.
+    /// What a reset or a silent drop waits for. Without this key, it hits a connection as soon as there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on: Option<ResetMoment>,
 }
 
-/// The moment at which a connection is reset.
+/// The moment at which a connection is reset or dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ResetMoment {
@@ -58,10 +58,6 @@ impl TcpFault {
     /// Returns whether a client program may be at the other end.
     pub fn has_clients(&self) -> bool {
         self.clients || self.peers.is_none()
-    }
-
-    pub(super) fn map_sets(self, map: impl Fn(NodeSet) -> NodeSet) -> TcpFault {
-        TcpFault { nodes: map(self.nodes), peers: self.peers.map(map), ..self }
     }
 
     /// Returns words that follow "a connection", such as "of db with app".

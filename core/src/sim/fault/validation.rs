@@ -1,5 +1,7 @@
 //! Checks that a fault has an effect, and names only nodes of its cluster.
 
+use super::machine::{ChildKill, FullDisk, NewAddress};
+use super::program::{FaultTiming, ProgramFault};
 use super::system::{Action, ClientCut};
 use super::{AimedFault, Busy, DiskFault, Fault, FaultKind, Group, Partition, Skew, StallFault};
 use crate::base::id::{Members, NodeId, NodeSet};
@@ -28,8 +30,9 @@ impl Fault {
         let disk_fails = matches!(self.fault, FaultKind::Disk(DiskFault { fails: true, .. }));
         let never_returns = "a disk cannot fail for ever; for a node that never returns, write a `crash`";
         reject_if(disk_fails && self.lasts == Some(Span::FOREVER), "for", never_returns)?;
-        let must_end = matches!(self.fault, FaultKind::Reset(_) | FaultKind::Stop(_));
-        let endless = "a reset or a stop must end; write a duration, or use a `partition` or a `kill`";
+        let must_end = matches!(self.fault, FaultKind::FullDisk(_) | FaultKind::OneClient(_))
+            || ProgramFault::find(&self.fault).is_some_and(|facts| facts.timing != FaultTiming::Period);
+        let endless = "this fault must end; write a duration, or use a `partition` or a `kill`";
         reject_if(must_end && self.lasts == Some(Span::FOREVER), "for", endless)?;
         let prefix_path = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
         validate_kind(&self.fault, members).map_err(prefix_path)
@@ -88,11 +91,28 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
         FaultKind::CutClients(ClientCut { nodes, .. }) | FaultKind::Action(Action { nodes, .. }) => {
             check_nodes(".nodes", nodes)
         }
-        FaultKind::Reset(tcp) | FaultKind::Split(tcp) => {
+        FaultKind::FullDisk(FullDisk { nodes, .. })
+        | FaultKind::NewAddress(NewAddress { nodes, .. })
+        | FaultKind::KillChild(ChildKill { nodes, .. }) => check_nodes(".nodes", nodes),
+        FaultKind::ClockStep(step) => {
+            check_nodes(".nodes", &step.nodes)?;
+            reject_if(step.by == Offset::ZERO, ".by", "0s has no effect; write a step such as \"-1h\"")?;
+            reject_if(step.after_reads == Some(0), ".after_reads", "write 1 or more, or remove this key")
+        }
+        FaultKind::Lookups(bad) => {
+            check_nodes(".nodes", &bad.nodes)?;
+            let is_empty = bad.error.is_none() && bad.delay.is_zero();
+            reject_if(is_empty, "", "the fault changes nothing; add `error` or `delay`")
+        }
+        FaultKind::OneClient(one) => {
+            check_nodes(".nodes", &one.nodes)?;
+            reject_if(one.nth == 0, ".nth", "write 1 for the next input, or a greater number")
+        }
+        FaultKind::Reset(tcp) | FaultKind::Split(tcp) | FaultKind::SilentDrop(tcp) => {
             check_nodes(".nodes", &tcp.nodes)?;
             tcp.peers.iter().try_for_each(|peers| check_nodes(".peers", peers))?;
             let is_split = matches!(kind, FaultKind::Split(_));
-            reject_if(is_split && tcp.on.is_some(), ".on", "only a reset waits for a moment; remove this key")
+            reject_if(is_split && tcp.on.is_some(), ".on", "a split waits for no moment; remove this key")
         }
         FaultKind::Stop(stop) => {
             check_nodes(".nodes", &stop.nodes)?;

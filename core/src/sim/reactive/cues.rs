@@ -110,9 +110,6 @@ impl CueFinder {
                     Some(_) => [None; 3],
                 }
             }
-            TraceEvent::FaultEnds(_, Fault { fault: FaultKind::Stop(stop), .. }) => {
-                stop.nodes.iter().next().map_or([None; 3], |node| at(CueKind::Restart, node))
-            }
             TraceEvent::FaultBegins(_, Fault { fault: FaultKind::Action(action), .. }) => {
                 action.nodes.iter().next().map_or([None; 3], |node| at(CueKind::Action, node))
             }

@@ -12,6 +12,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::Node;
+use crate::sim::fault::program::program_fault;
 use crate::sim::fault::scope::FaultScope;
 use crate::sim::fault::{Fault, FaultKind, Nemesis};
 use crate::sim::faults::FaultSchedule;
@@ -208,8 +209,7 @@ impl Reactor {
             let limit = if burst.turn.is_some() { self.end } else { burst.end };
             let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
             // The hosts of programs learn the end of these faults when they begin, so no later fault may end them.
-            rule.moves &=
-                !matches!(fault, FaultKind::CutClients(_) | FaultKind::Reset(_) | FaultKind::Stop(_));
+            rule.moves &= !matches!(fault, FaultKind::CutClients(_) | program_fault!());
             let index = schedule.add_reaction(Fault { at: now, lasts: Some(lasts), fault });
             if let Some((earlier, _)) = latest.replace((index, now + lasts)) {
                 schedule.end_reaction(earlier, now);

@@ -21,6 +21,8 @@ pub(crate) enum Effect {
     Cut,
     Reset,
     Stop,
+    /// Another fault of programs, whose settings the scope draws.
+    Program(NemesisKind),
 }
 
 impl Effect {
@@ -35,8 +37,11 @@ impl Effect {
             Partition => Some(Effect::Cut),
             Reset => Some(Effect::Reset),
             Stop => Some(Effect::Stop),
+            ClockStep | OneClient | FullDisk | Lookups | NewAddress | SilentDrop | KillChild => {
+                Some(Effect::Program(kind))
+            }
             Wipe | Flaky | Slow | Skew | Churn | Disk | Swarm | SlowSync | Stall | PauseClients | Action
-            | Reactive | Split | ClockStep => None,
+            | Reactive | Split | LongOutage => None,
         }
     }
 
@@ -191,6 +196,7 @@ impl Rule {
             Effect::Reset => {
                 scope.connections_of(node).map(|tcp| FaultKind::Reset(tcp.with_drawn_moment(stream)))
             }
+            Effect::Program(kind) => scope.draw_at(kind, node, stream),
             Effect::Pause => hosts.map(FaultKind::Pause),
             Effect::Suspend => hosts.map(FaultKind::Suspend),
             Effect::Cut

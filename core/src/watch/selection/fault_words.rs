@@ -5,6 +5,7 @@ use crate::base::ratio::{Chance, Rate};
 use crate::base::text::truncate_chars;
 use crate::base::time::Offset;
 use crate::sim::deviations::Deviation;
+use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind, Group, Partition, Skew};
 use crate::sim::network::LinkOverride;
 use crate::watch::descriptions::fault_without_index;
@@ -37,12 +38,7 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
         },
         FaultKind::PauseClients(nodes) => format!("the clients of {} are paused", names(nodes)),
         FaultKind::CutClients(cut) => cut.describe(),
-        FaultKind::Reset(tcp) => {
-            format!("a connection {} is reset{}", tcp.describe_ends(), tcp.describe_moment())
-        }
-        FaultKind::Split(tcp) => format!("TCP data {} arrives in parts", tcp.describe_ends()),
-        FaultKind::Stop(stop) => format!("{} stopped with SIGTERM", subject(&stop.nodes)),
-        FaultKind::Action(_) => fault_without_index(fault),
+        FaultKind::Action(_) | program_fault!() => fault_without_index(fault),
         FaultKind::Aimed(_)
         | FaultKind::Stall(_)
         | FaultKind::Crash(_)
@@ -62,8 +58,7 @@ pub(super) fn describe_end(fault: &Fault) -> String {
         FaultKind::Busy(busy) => format!("{} fast again", subject(&busy.nodes)),
         FaultKind::Disk(disks) => format!("the disk of {} works again", names(&disks.nodes)),
         FaultKind::PauseClients(nodes) => format!("the clients of {} resume", names(nodes)),
-        FaultKind::Split(_) => "TCP data arrives whole again".to_owned(),
-        FaultKind::Stop(stop) => format!("{} may start again", names(&stop.nodes)),
+        program_fault!() => words::describe_end(&fault.fault).unwrap_or_default(),
         _ => "the network heals".to_owned(),
     }
 }

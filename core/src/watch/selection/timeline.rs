@@ -12,6 +12,7 @@ use crate::base::time::{Span, Time};
 use crate::node::service::Service;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::deviations::Deviation;
+use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, TraceEvent};
 use crate::watch::descriptions::{describe_stall, describe_wait};
@@ -287,8 +288,10 @@ impl Observer for Timeline {
             TraceEvent::FaultBegins(index, fault) => {
                 self.push(now, Event::FaultBegins(index, Box::new(fault.clone())));
             }
-            // Actions and resets only begin.
-            TraceEvent::FaultEnds(_, Fault { fault: FaultKind::Action(_) | FaultKind::Reset(_), .. }) => {}
+            // Some faults only begin.
+            TraceEvent::FaultEnds(_, Fault { fault: FaultKind::Action(_), .. }) => {}
+            TraceEvent::FaultEnds(_, Fault { fault: kind @ program_fault!(), .. })
+                if words::describe_end(kind).is_none() => {}
             TraceEvent::FaultEnds(index, _) => self.push(now, Event::FaultEnds(index)),
             TraceEvent::Start(node, 0) => self.push(now, Event::Life(node, Life::Starts)),
             TraceEvent::Start(node, _) => self.push(now, Event::Life(node, Life::Restarts)),

@@ -403,6 +403,11 @@ impl DiskCall<'_, '_> {
         }))
     }
 
+    fn has_room_for(&mut self, kind: NewFile, path: &Path) -> bool {
+        let mut disk = self.disk();
+        disk.has_free_inode() && (kind != NewFile::Folder || disk.claim_folder(path))
+    }
+
     fn open_on_disk(&mut self, flags: i32, flags_index: Option<usize>, targets: &[Target]) -> Handled {
         let path = &targets[0].place.real;
         let before = targets[0].metadata().ok();
@@ -486,7 +491,7 @@ impl DiskCall<'_, '_> {
             return Ok(Some(fail(libc::EBUSY)));
         }
         let change = match usage {
-            PathCall::Create(_) if !exists && !self.disk().has_free_inode() => {
+            PathCall::Create(kind) if !exists && !self.has_room_for(kind, &last.place.real) => {
                 self.disk().note_refusal(FileCall::Create, &last.place.real);
                 return Ok(Some(fail(libc::ENOSPC)));
             }

@@ -10,10 +10,11 @@ use rumormill_core::sim::FileCall;
 use super::{Cursor, DiskCall, Handled, OpenFile, descriptor_link};
 use crate::files::disks::{Inode, SizeChange, SyncTarget};
 use crate::ptrace::arguments::Message;
+use crate::scheduler::caller::Executed;
 use crate::scheduler::long_calls::MAX_TRANSFER_BYTES;
 use crate::scheduler::queues::{Action, fail};
 use crate::system::proc::read_proc;
-use crate::table::{CopyKind, FileCopy, Syscall, Transfer};
+use crate::table::{CopyKind, Data, FileCopy, Syscall, Transfer};
 
 /// Number of bytes to which the offset and the length of a write with O_DIRECT must be aligned.
 const DIRECT_ALIGNMENT: u64 = 512;
@@ -48,33 +49,60 @@ impl DiskCall<'_, '_> {
     pub(in crate::files) fn handle_write(&mut self, transfer: Transfer) -> Handled {
         let (fd, call_flags) = (transfer.fd, transfer.file_flags.unwrap_or(0));
         let Some((file, cursor)) = self.find_writable_file(fd)? else { return Ok(None) };
-        let length = Message::read_or_empty(transfer, self.caller.memory()).byte_count();
+        let message = Message::read_or_empty(transfer, self.caller.memory());
         let start = match transfer.offset {
             _ if cursor.flags & libc::O_APPEND != 0 || call_flags & libc::RWF_APPEND != 0 => file.real.len(),
             Some(u64::MAX) if transfer.file_flags.is_some() => cursor.position,
             offset => offset.unwrap_or(cursor.position),
         };
-        let Some(bytes) = to_range(start, length.min(MAX_TRANSFER_BYTES)) else {
+        let Some(wanted) = to_range(start, message.byte_count().min(MAX_TRANSFER_BYTES)) else {
             return Ok(Some(Action::Continue));
         };
         let is_direct = self.is_direct(fd, &file);
-        if is_direct && !(bytes.start | bytes.end).is_multiple_of(DIRECT_ALIGNMENT) {
+        if is_direct && !(wanted.start | wanted.end).is_multiple_of(DIRECT_ALIGNMENT) {
             return Ok(Some(fail(libc::EINVAL)));
         }
-        if !self.disk().write(file.inode, &bytes, file.real.len())? {
+        let bytes = self.claim(&file, &wanted);
+        if bytes.is_empty() || !self.disk().write(file.inode, &bytes, file.real.len())? {
             self.disk().note_refusal(FileCall::Write, &file.path);
             return Ok(Some(fail(libc::ENOSPC)));
         }
         self.disk().note_operation(FileCall::Write, &[&file.path], Some(bytes.end - bytes.start));
         let sync = to_sync(file.inode, bytes.clone(), cursor.flags, call_flags);
-        if sync.is_none() && !is_direct {
+        if sync.is_none() && !is_direct && bytes == wanted {
             return Ok(Some(Action::Continue));
         }
-        match (self.caller.execute(self.caller.call), sync) {
+        let result = if bytes == wanted {
+            self.caller.execute(self.caller.call)
+        } else {
+            self.write_beginning(transfer.data, &message, bytes.end - bytes.start)
+        };
+        match (result, sync) {
+            (Ok(_), None) if !is_direct => Ok(Some(Action::Continue)),
             (Ok(count), Some(sync)) => self.begin_sync(sync, &[&file.path], count),
             (Ok(_), None) => self.disk().write_and_wait(file.inode, &bytes).map(|()| Some(Action::Continue)),
             (Err(action), _) => Ok(Some(action)),
         }
+    }
+
+    /// Returns the beginning of these bytes of a file for which the disk has space.
+    fn claim(&mut self, file: &OpenFile, bytes: &Range<u64>) -> Range<u64> {
+        self.disk().claim_bytes(file.inode, &file.path, file.real.len(), bytes)
+    }
+
+    /// Lets the kernel write only the first bytes of a call. Every such call has its data in the same two arguments.
+    fn write_beginning(&mut self, data: Data, message: &Message, byte_count: u64) -> Executed {
+        let call = self.caller.call;
+        let Data::Vector(..) = data else { return self.caller.execute(call.with_argument(2, byte_count)) };
+
+        let mut vector = Vec::new();
+        let mut bytes_left = byte_count;
+        for [address, length] in &message.buffers {
+            let length = bytes_left.min(*length);
+            vector.extend([*address, length].map(u64::to_le_bytes).as_flattened());
+            bytes_left -= length;
+        }
+        self.caller.execute_with(call.with_argument(2, message.buffers.len() as u64), &[(1, vector)])
     }
 
     /// Handles sync_file_range(2). It neither commits the journal nor flushes the cache of the device, so alone it protects nothing.
@@ -113,7 +141,7 @@ impl DiskCall<'_, '_> {
         if let Some(bytes) = to_range(to, length.min(MAX_TRANSFER_BYTES)) {
             // Its size must not reach the journal before the data is there.
             let size = if source.is_some() { file.real.len() } else { bytes.end };
-            if !self.disk().write(file.inode, &bytes, size)? {
+            if self.claim(&file, &bytes) != bytes || !self.disk().write(file.inode, &bytes, size)? {
                 self.disk().note_refusal(FileCall::Write, &file.path);
                 return Ok(Some(fail(libc::ENOSPC)));
             }
@@ -162,7 +190,9 @@ impl DiskCall<'_, '_> {
                     return Ok(Some(fail(libc::EOPNOTSUPP)));
                 }
                 // Reserved space would take real memory, so it stays a hole.
-                if !disk.preallocate(file.inode, &bytes) {
+                if disk.claim_bytes(file.inode, &file.path, size, &bytes) != bytes
+                    || !disk.preallocate(file.inode, &bytes)
+                {
                     disk.note_refusal(FileCall::Extend, &file.path);
                     return Ok(Some(fail(libc::ENOSPC)));
                 }

@@ -18,6 +18,7 @@ use rumormill_core::internal::DiskModel;
 
 use super::content::Content;
 use super::copies::copy_tree;
+use super::full::SpaceFault;
 use super::image::{PAGE, to_pages};
 use super::journal::Journal;
 use super::lower_layer::{FIRST_REVEALED_INODE, LowerLayer};
@@ -84,8 +85,11 @@ pub(crate) struct Disk {
     pub(super) nameless: BTreeSet<Inode>,
     pub(super) capacity_pages: u64,
     pub(super) used_pages: u64,
-    /// Whether a call has failed for lack of space.
+    /// Whether a call has failed because of the size of the disk.
     pub(super) was_full: bool,
+    pub(super) space_fault: Option<SpaceFault>,
+    /// The id of that fault, once a program has noticed it.
+    pub(super) space_hit: Option<usize>,
     /// The first file of the machine that the node has opened to change its content.
     pub(super) first_inherited_file: Option<String>,
     /// The real paths of Unix sockets, each with the path by which it was bound.
@@ -131,6 +135,8 @@ impl Disk {
             capacity_pages: options.size_bytes / PAGE,
             used_pages: 0,
             was_full: false,
+            space_fault: None,
+            space_hit: None,
             first_inherited_file: None,
             socket_names: IndexMap::default(),
             ipc_ids: IndexMap::default(),

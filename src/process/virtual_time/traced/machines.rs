@@ -4,16 +4,18 @@ use std::io;
 use std::sync::atomic::Ordering;
 
 use rumormill_core::internal::{
-    Hang, ProgramError, ProgramIncidents, WarningKind, add_warnings, report_file_operation, report_stall,
+    Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningKind, add_warnings, report_file_operation,
+    report_stall,
 };
 use rumormill_linux::{
     Caveat, ChildExit, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps,
 };
+use signal_hook::consts::SIGSEGV;
 
 use super::child_exit::ChildExits;
+use super::host_faults::{FirstProcess, Host, HostFaults};
 use super::pool::TracedPool;
 use super::stalls::NodeStalls;
-use super::tcp_faults::TcpFaults;
 use super::{TracedOutput, TracedProcess};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -40,7 +42,9 @@ pub(crate) struct TracedMachines {
     orphans: IndexMap<NodeId, OrphanedSockets>,
     /// The stalls of each node, by index.
     pub(crate) stalls: Vec<NodeStalls>,
-    pub(crate) tcp_faults: TcpFaults,
+    pub(crate) faults: HostFaults,
+    /// The names of the children that faults have killed in the latest step.
+    pub(crate) killed_children: Vec<String>,
     pub(crate) host: SharedHost,
     pub(crate) disks: Option<Disks>,
     /// Caveats of this run, each with the first node that it affected.
@@ -84,6 +88,7 @@ impl TracedMachines {
         scenario: &Scenario,
     ) -> TracedMachines {
         let new_stalls = |id| NodeStalls::new(setup.seed, NodeId(id), &setup.faults, setup.storm_end);
+        let disks = run.system.disk.as_ref().map(Disks::new);
         let host = SharedHost::default();
         (0..setup.members.id_count()).for_each(|id| host.subnet().add(NodeId(id)));
         TracedMachines {
@@ -93,9 +98,10 @@ impl TracedMachines {
             processes: IndexMap::default(),
             orphans: IndexMap::default(),
             stalls: (0..setup.members.id_count()).map(new_stalls).collect(),
-            tcp_faults: TcpFaults::new(setup),
+            faults: HostFaults::new(setup, disks.clone()),
+            killed_children: Vec::new(),
             host,
-            disks: run.system.disk.as_ref().map(Disks::new),
+            disks,
             caveats: Vec::new(),
             gaps: Vec::new(),
             child_exits: ChildExits::default(),
@@ -103,7 +109,8 @@ impl TracedMachines {
     }
 
     pub(crate) fn incarnation(&self, node: NodeId, restart_count: u32) -> Incarnation {
-        Incarnation { seed: self.seed, node, restart_count, start_date: self.start_date }
+        let move_count = self.host.subnet().count_moves(node);
+        Incarnation { seed: self.seed, node, restart_count, move_count, start_date: self.start_date }
     }
 
     /// The first half of [`step`](Machines::step): runs the process. Returns `None` if the node has none.
@@ -120,11 +127,16 @@ impl TracedMachines {
             traced.tracer.pin_to(processor);
         }
         traced.tracer.set_stall_pace(self.stalls[me.index()].pace_at(now).filter(|_| traced.may_stall));
+        let host = Host::of_node(me);
+        let mut clocks = run.read_clocks(me, now);
         if run.boot_time.is_some() {
-            self.tcp_faults.begin_step(traced, me, now);
+            let first = run.system.deployment().map_or(FirstProcess::Program, |_| FirstProcess::Shell);
+            self.killed_children = self.faults.kill_children(traced, first, me, now);
+            self.faults.begin_step(traced, host, now);
+            clocks = self.faults.apply_steps(host, now, clocks);
         }
-        let mut result = traced.step(run.read_clocks(me, now), input);
-        self.tcp_faults.end_step(traced);
+        let mut result = traced.step(clocks, input);
+        self.faults.end_step(traced, host);
         if let Some(inspection) = run.inspection.as_mut().filter(|inspection| inspection.is_running_on(me))
             && let Ok(output) = &mut result
         {
@@ -204,25 +216,37 @@ impl Machines for TracedMachines {
     fn start(&mut self, run: &mut RunState, ctx: &NodeContext<'_>) -> Result<(), StartError> {
         self.inspect_alone_before(run, ctx.host_time());
         let (me, log) = (ctx.me(), run.stderr_destination(ctx));
+        self.faults.prepare_start(me, log.now, &self.host.subnet());
         let incarnation = self.incarnation(me, run.count_start(me)?);
-        // A template has read the host name with which the node began.
-        let may_fork = run.spawn_mode == SpawnMode::Fork && !self.host.is_renamed(me);
+        // A template has read the host name and the address with which the node began.
+        let may_fork =
+            run.spawn_mode == SpawnMode::Fork && !self.host.is_renamed(me) && incarnation.move_count == 0;
         let fork_server = if may_fork { self.pool.fork_server.as_ref() } else { None };
         let mut traced = match fork_server.and_then(|server| server.fork(incarnation)) {
             Some(fork) => fork,
             None => TracedProcess::spawn(&self.pool.invocation, incarnation, self.disks.as_ref())?,
         };
-        let clocks = run.read_clocks(me, log.now);
+        let host = Host::of_node(me);
+        let mut clocks = run.read_clocks(me, log.now);
+        // A template may have run part of the start, and a fork must act like a new process. Programs with disks have none.
+        if run.boot_time.is_some() {
+            clocks = self.faults.apply_steps(host, log.now, clocks);
+            if self.disks.is_some() {
+                self.faults.begin_step(&mut traced, host, log.now);
+            }
+        }
         if let Some(disks) = &self.disks {
             self.host.start_kernel(me, disks.count_power_losses(me), clocks.monotonic);
         }
         traced.started_at = log.now;
         traced.join_run(self.host.clone(), clocks);
         traced.process.stderr_log.assign_to(log);
-        match self.disks {
-            Some(_) => traced.boot(clocks)?,
-            None => traced.run_until_reading()?,
-        }
+        let started = match self.disks {
+            Some(_) => traced.boot(clocks),
+            None => traced.run_until_reading(),
+        };
+        self.faults.end_step(&mut traced, host);
+        started?;
         if let Some(orphans) = self.orphans.swap_remove(&me) {
             traced.tracer.adopt(orphans);
         }
@@ -251,7 +275,10 @@ impl Machines for TracedMachines {
     fn kill(&mut self, node: NodeId) {
         match self.processes.swap_remove(&node) {
             Some(process) => self.orphans.extend(process.into_orphans().map(|orphans| (node, orphans))),
-            None => _ = self.orphans.entry(node).or_insert_with(|| OrphanedSockets::none(node)),
+            None => {
+                let incarnation = self.incarnation(node, 0);
+                self.orphans.entry(node).or_insert_with(|| OrphanedSockets::none(incarnation));
+            }
         }
     }
 
@@ -265,11 +292,11 @@ impl Machines for TracedMachines {
     }
 
     fn note_fault(&mut self, fault: &Fault) {
-        self.tcp_faults.add(fault);
+        self.faults.add(fault);
     }
 
     fn list_untouched_faults(&self, listed: &[Fault]) -> Vec<usize> {
-        self.tcp_faults.list_untouched(listed)
+        self.faults.list_untouched(listed)
     }
 
     fn release(&mut self, node: NodeId) {
@@ -278,6 +305,10 @@ impl Machines for TracedMachines {
 
     fn has_failed_disk(&self, node: NodeId) -> bool {
         self.disks.as_ref().is_some_and(|disks| disks.has_failed(node))
+    }
+
+    fn find_excuse(&self, node: NodeId, end: ProcessEnd) -> Option<Time> {
+        if end == ProcessEnd::Signaled(SIGSEGV) { None } else { self.faults.find_excuse(node) }
     }
 
     fn take_error(&mut self) -> Option<io::Error> {

@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use rumormill_core::internal::format_stderr_tail;
 use rumormill_linux::system::proc::{read_proc, read_thread_state};
-use rumormill_linux::{
-    Disks, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps, node_address,
-};
+use rumormill_linux::{Disks, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps};
 use rustix::thread::sched_getcpu;
 
 use super::TracedProcess;
@@ -179,7 +177,7 @@ impl TracedProcess {
         let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
         let machine = Arc::clone(&invocation.machine);
         let name = machine.host_names.name_of(incarnation.node);
-        let address = node_address(incarnation.node).to_string();
+        let address = incarnation.address().to_string();
         if invocation.launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }

@@ -1,0 +1,166 @@
+//! What the rest of the core needs to know about the faults that only the hosts of programs carry out.
+//!
+//! Other modules match them all with [`program_fault`], and ask this one. So a new kind needs no change there.
+
+use super::machine::{ClockStep, Hosts};
+use super::{FaultKind, NemesisKind};
+use crate::base::id::NodeSet;
+
+pub(super) mod draw;
+mod simpler;
+pub(crate) mod words;
+
+/// The pattern of all faults that [`ProgramFault`] describes. `FaultKind` must be in scope.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! program_fault {
+    () => {
+        FaultKind::Reset(_)
+            | FaultKind::Split(_)
+            | FaultKind::Stop(_)
+            | FaultKind::ClockStep(_)
+            | FaultKind::FullDisk(_)
+            | FaultKind::Lookups(_)
+            | FaultKind::NewAddress(_)
+            | FaultKind::SilentDrop(_)
+            | FaultKind::KillChild(_)
+            | FaultKind::OneClient(_)
+    };
+}
+pub use program_fault;
+
+const OTHER_FAULT: &str = "the caller has matched the fault with `program_fault`";
+
+/// What the nodes of a run must have for a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultNeed {
+    /// A virtual clock.
+    VirtualTime,
+    /// Processes under the tracer.
+    Tracer,
+    /// Simulated sockets.
+    Sockets,
+    /// Simulated files.
+    Disk,
+    /// The command of a server.
+    Server,
+    /// Client programs.
+    Clients,
+}
+
+/// What the duration of a fault means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultTiming {
+    /// The fault hits once, and waits that long for its chance.
+    Once,
+    /// Its nodes are down, and then start again.
+    Outage,
+    /// It applies all the time.
+    Period,
+}
+
+/// The facts that every fault of programs has.
+#[derive(Clone, Copy, Debug)]
+pub struct ProgramFault<'a> {
+    /// Its key in scenario files.
+    pub key: &'static str,
+    /// The kind of the nemesis that draws it.
+    pub kind: NemesisKind,
+    /// The nodes that it concerns.
+    pub nodes: &'a NodeSet,
+    /// What its duration means.
+    pub timing: FaultTiming,
+}
+
+impl ProgramFault<'_> {
+    /// Returns the facts about a fault, or `None` if it does not match [`program_fault`].
+    pub fn find(fault: &FaultKind) -> Option<ProgramFault<'_>> {
+        use FaultTiming::{Once, Outage, Period};
+        let row = |key, kind, nodes, timing| Some(ProgramFault { key, kind, nodes, timing });
+        match fault {
+            FaultKind::Reset(tcp) => row("reset", NemesisKind::Reset, &tcp.nodes, Once),
+            FaultKind::Split(tcp) => row("split", NemesisKind::Split, &tcp.nodes, Period),
+            FaultKind::Stop(stop) => row("stop", NemesisKind::Stop, &stop.nodes, Outage),
+            FaultKind::ClockStep(step) => row("clock_step", NemesisKind::ClockStep, &step.nodes, Period),
+            FaultKind::FullDisk(full) => row("full_disk", NemesisKind::FullDisk, &full.nodes, Period),
+            FaultKind::Lookups(bad) => row("lookups", NemesisKind::Lookups, &bad.nodes, Period),
+            FaultKind::NewAddress(new) => row("new_address", NemesisKind::NewAddress, &new.nodes, Outage),
+            FaultKind::SilentDrop(tcp) => row("silent_drop", NemesisKind::SilentDrop, &tcp.nodes, Once),
+            FaultKind::KillChild(kill) => row("kill_child", NemesisKind::KillChild, &kill.nodes, Once),
+            FaultKind::OneClient(one) => row("one_client", NemesisKind::OneClient, &one.nodes, Period),
+            _ => None,
+        }
+    }
+
+    /// Returns the facts about a fault that matches [`program_fault`].
+    pub(crate) fn of(fault: &FaultKind) -> ProgramFault<'_> {
+        ProgramFault::find(fault).expect(OTHER_FAULT)
+    }
+}
+
+impl FaultTiming {
+    /// Returns whether a fault is one of programs, and has this timing.
+    pub fn is_of(self, fault: &FaultKind) -> bool {
+        ProgramFault::find(fault).is_some_and(|facts| facts.timing == self)
+    }
+}
+
+impl FaultNeed {
+    /// Returns what the faults of a kind need, if they are faults of programs.
+    pub(crate) fn of_kind(kind: NemesisKind) -> Option<FaultNeed> {
+        use NemesisKind::*;
+        match kind {
+            Reset | Split | SilentDrop | Lookups | NewAddress => Some(FaultNeed::Sockets),
+            Stop => Some(FaultNeed::Server),
+            ClockStep => Some(FaultNeed::VirtualTime),
+            FullDisk => Some(FaultNeed::Disk),
+            KillChild => Some(FaultNeed::Tracer),
+            OneClient => Some(FaultNeed::Clients),
+            _ => None,
+        }
+    }
+
+    /// Returns what a fault needs, if it is one of programs.
+    pub(crate) fn of(fault: &FaultKind) -> Option<FaultNeed> {
+        match fault {
+            FaultKind::ClockStep(ClockStep { on: Hosts::Clients, .. }) => Some(FaultNeed::Clients),
+            FaultKind::Lookups(bad) if bad.on == Hosts::Clients => Some(FaultNeed::Clients),
+            _ => FaultNeed::of_kind(ProgramFault::find(fault)?.kind),
+        }
+    }
+
+    /// Returns words that follow "needs", with advice.
+    pub(crate) fn describe(self) -> &'static str {
+        match self {
+            FaultNeed::VirtualTime => "virtual time; add --virtual",
+            FaultNeed::Tracer => {
+                "a traced program; use a system file, or --bin PROGRAM --virtual without the lockstep protocol"
+            }
+            FaultNeed::Sockets => {
+                "simulated sockets; use a system file, or --bin PROGRAM --virtual --sockets"
+            }
+            FaultNeed::Disk => "simulated files; use a system file, or --bin PROGRAM --virtual --disk",
+            FaultNeed::Server => {
+                "a server: a role with `run` in a system file, or --server; for other nodes use `kill`"
+            }
+            FaultNeed::Clients => "client programs: [clients] in a system file, or --client",
+        }
+    }
+}
+
+/// Returns the sets of nodes that a fault of programs names.
+pub(crate) fn node_sets_mut(fault: &mut FaultKind) -> Vec<&mut NodeSet> {
+    match fault {
+        FaultKind::Reset(tcp) | FaultKind::Split(tcp) | FaultKind::SilentDrop(tcp) => {
+            std::iter::once(&mut tcp.nodes).chain(&mut tcp.peers).collect()
+        }
+        FaultKind::Stop(stop) => vec![&mut stop.nodes],
+        FaultKind::ClockStep(step) => vec![&mut step.nodes],
+        FaultKind::FullDisk(full) => vec![&mut full.nodes],
+        FaultKind::Lookups(bad) => vec![&mut bad.nodes],
+        FaultKind::NewAddress(new) => vec![&mut new.nodes],
+        FaultKind::KillChild(kill) => vec![&mut kill.nodes],
+        FaultKind::OneClient(one) => vec![&mut one.nodes],
+        _ => unreachable!("{OTHER_FAULT}"),
+    }
+}

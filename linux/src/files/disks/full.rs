@@ -1,0 +1,75 @@
+//! What fits on a disk that is nearly full, because of its size or because of a fault.
+
+use std::ops::Range;
+use std::path::Path;
+
+use super::disk::{Disk, Inode};
+use super::image::{PAGE, to_pages};
+use super::paths::is_volatile;
+
+/// A fault that leaves a disk little or no space. What a program frees meanwhile does not add to it.
+#[derive(Clone, Copy, Debug)]
+pub struct SpaceFault {
+    /// The number by which the caller learns that the fault has hit.
+    pub id: usize,
+    pub free_bytes: u64,
+}
+
+impl Disk {
+    /// Returns the pages that a program is told are free. It may act on that, so a fault has then hit.
+    pub(super) fn show_free_pages(&mut self) -> u64 {
+        let free = self.capacity_pages.saturating_sub(self.used_pages);
+        let Some(fault) = self.space_fault else { return free };
+        self.space_hit = Some(fault.id);
+        free.min(fault.free_bytes / PAGE)
+    }
+
+    /// Takes pages for a real path from those that a fault has left. Returns how many it has got.
+    fn claim_pages(&mut self, path: &Path, count: u64) -> u64 {
+        let Some(SpaceFault { id, free_bytes }) = self.space_fault else { return count };
+        if is_volatile(&self.describe(path)) {
+            return count;
+        }
+
+        let granted = count.min(free_bytes / PAGE);
+        self.space_fault = Some(SpaceFault { id, free_bytes: free_bytes - granted * PAGE });
+        if granted < count {
+            self.space_hit = Some(id);
+        }
+        granted
+    }
+
+    /// Returns whether a fault leaves the one page that a new folder needs.
+    pub(crate) fn claim_folder(&mut self, path: &Path) -> bool {
+        self.claim_pages(path, 1) == 1
+    }
+
+    /// Returns the beginning of `bytes` that fits into a file of this size. Pages that it already has need no space.
+    pub(crate) fn claim_bytes(
+        &mut self,
+        file: Inode,
+        path: &Path,
+        size: u64,
+        bytes: &Range<u64>,
+    ) -> Range<u64> {
+        let pages = to_pages(bytes);
+        let count_missing = |disk: &Disk, end: u64| match disk.files.get(&file) {
+            Some(content) => content.extents.count_missing(&(pages.start..end)),
+            None => end.saturating_sub(pages.start.max(size.div_ceil(PAGE))),
+        };
+        let missing = count_missing(self, pages.end);
+        let mut granted = self.claim_pages(path, missing);
+        if !self.has_room(granted) {
+            granted = self.capacity_pages.saturating_sub(self.used_pages);
+        }
+        if granted == missing {
+            return bytes.clone();
+        }
+
+        let mut end = pages.start + granted;
+        while end < pages.end && count_missing(self, end + 1) <= granted {
+            end += 1;
+        }
+        bytes.start..(end * PAGE).clamp(bytes.start, bytes.end)
+    }
+}
