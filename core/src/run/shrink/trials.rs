@@ -75,6 +75,9 @@ impl<'a> Trials<'a> {
             // In a changed scenario the same event may come somewhat later.
             let slack = Span::from_millis(summary.ended.as_nanos() / 8_000_000).max(MIN_OVERTIME);
             Some(summary.ended.since(summary.storm_end) + slack)
+        } else if failing.system.is_some() {
+            // Without final requests a system settles during its checks, and may fail then.
+            None
         } else {
             is_independent_of_settling(summary).then_some(Span::ZERO)
         };
