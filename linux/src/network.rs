@@ -301,6 +301,7 @@ impl SocketTable {
         }
         if !self.is_local(packet.to.ip()) {
             if !self.loses_to_fault(&packet) {
+                self.note_open(&packet);
                 let host = names::address_to_node(packet.to.ip()).filter(|host| *host != self.node);
                 self.send_to_hosts(&packet, host);
             }
@@ -310,6 +311,20 @@ impl SocketTable {
             self.receive_datagram(packet)
         } else {
             self.receive_segment(packet, now)
+        }
+    }
+
+    /// If a packet asks another host for a connection, notes that, and whether that host has left the address.
+    fn note_open(&mut self, packet: &Packet) {
+        if packet.kind == PacketType::Open
+            && let Some(host) = names::address_to_node(packet.to.ip())
+        {
+            self.subnet.note_connect(self.node, host);
+            if packet.to.ip() != self.subnet.address_of(host)
+                && let Some(connection) = self.connections.activate((packet.from, packet.to))
+            {
+                connection.is_peer_missing = true;
+            }
         }
     }
 
@@ -383,17 +398,7 @@ impl SocketTable {
     ) -> Connection {
         let (settings, initial_seq) = (self.sockets[id].options.to_tcp_settings(), self.next_initial_seq);
         self.next_initial_seq += SEQS_PER_CONNECTION;
-        let mut connection =
-            Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue);
-
-        let remote = endpoints.1.ip();
-        if peer_open.is_none()
-            && let Some(host) = names::address_to_node(remote)
-        {
-            self.subnet.note_connect(self.node, host);
-            connection.is_peer_missing = remote != self.subnet.address_of(host);
-        }
-        connection
+        Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue)
     }
 
     /// Lets a new connection wait for accept(2), or resets it if its listener is gone. Returns whether it waits.

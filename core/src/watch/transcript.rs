@@ -98,7 +98,9 @@ impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         self.states.see(event);
         match event {
-            TraceEvent::FaultBegins(_, fault) => self.is_in_kill = matches!(fault.fault, FaultKind::Kill(_)),
+            TraceEvent::FaultBegins(_, fault) => {
+                self.is_in_kill = matches!(fault.fault, FaultKind::Kill(_) | FaultKind::NewAddress(_))
+            }
             TraceEvent::Deviates(..) => self.is_in_kill = false,
             _ => {}
         }

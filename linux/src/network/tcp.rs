@@ -64,7 +64,7 @@ pub(super) struct Connection {
     pub(super) is_orphan: bool,
     /// Whether this side has called connect(2).
     pub(super) has_opened: bool,
-    /// Whether no host had the peer's address when this side called connect(2).
+    /// Whether this side has sent its `Open` to an address that no host has.
     pub(super) is_peer_missing: bool,
     /// When the program last sent data, unless data has arrived since.
     pub(super) last_sent_at: Option<u64>,

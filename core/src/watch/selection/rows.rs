@@ -453,7 +453,8 @@ impl<'a> RowWriter<'a> {
         let Analysis { entries, faults, .. } = self.analysis;
         faults.values().any(|period| {
             entries[period.begin].at == entries[position].at
-                && matches!(&period.fault.fault, FaultKind::Kill(nodes) if nodes.contains(node))
+                && matches!(period.fault.fault, FaultKind::Kill(_) | FaultKind::NewAddress(_))
+                && period.fault.hosts().is_some_and(|nodes| nodes.contains(node))
         })
     }
 

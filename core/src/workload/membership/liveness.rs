@@ -62,7 +62,7 @@ fn is_listed_by_others_at_end(history: &[EntryOf<Membership>], node: NodeId) -> 
 /// Returns the end of the first outage of `node` that begins at or after `from` and ends with a restart.
 fn next_restart(faults: &[FaultPeriod], node: NodeId, from: Time) -> Option<Time> {
     let is_restart = |fault: &&FaultPeriod| {
-        matches!(fault.kind, "crash" | "wipe" | "kill")
+        matches!(fault.kind, "crash" | "wipe" | "kill" | "new_address")
             && fault.from >= from
             && fault.to < Time::MAX
             && fault.nodes.contains(&node)
@@ -82,7 +82,7 @@ impl NodeLiveness<'_> {
         for &FaultPeriod { kind, ref nodes, from, to, .. } in faults {
             // A node that hangs forever counts as crashed.
             let is_hang = to == Time::MAX && matches!(kind, "pause" | "suspend");
-            if is_hang || matches!(kind, "crash" | "wipe" | "kill" | "join") {
+            if is_hang || matches!(kind, "crash" | "wipe" | "kill" | "new_address" | "join") {
                 absences.extend(nodes.iter().map(|&node| Absence { node, from, to, has_left: false }));
             }
         }
