@@ -140,7 +140,7 @@ fn is_met(need: FaultNeed, system: &System) -> bool {
         FaultNeed::Sockets => system.has_sockets,
         FaultNeed::Disk => system.disk.is_some(),
         FaultNeed::Server => system.deployment().is_some_and(|deployment| deployment.has_any_server()),
-        FaultNeed::Clients => system.deployment().is_some_and(|deployment| deployment.clients.run.is_some()),
+        FaultNeed::Clients => system.deployment().is_some_and(|deployment| deployment.clients.exist()),
     }
 }
 
