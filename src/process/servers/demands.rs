@@ -198,7 +198,10 @@ impl Servers {
         listing: &Listing,
         history: &[Entry<Body, Body>],
     ) -> Result<Option<String>, Box<CheckFailure>> {
-        let to_failure = |Mismatch { text, identity, cited }| {
+        let to_failure = |Mismatch { mut text, identity, cited }| {
+            if let Some(command) = check.command() {
+                text += &format!(". The check runs `{}`", shorten(&to_one_line(command)));
+            }
             let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), printable(&text));
             Box::new(CheckFailure {
                 problem,

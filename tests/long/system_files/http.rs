@@ -231,7 +231,7 @@ fn checks_read_commands_and_responses() {
         ),
         ("once_in = 'echo id00000 id00001; echo no table >&2; false'", 1, "FAIL no table"),
         ("run = 'echo; echo \" 1.50 \"', prints = 1.50", 0, "checks passed it"),
-        ("run = 'echo 100', prints = 10", 1, "has `100`, but should have `10`"),
+        ("run = 'echo 100', prints = 10", 1, "has `100`, but should have `10`. The check runs `echo 100`"),
         ("run = 'seq 2', prints = 1", 1, "has `2` in line 2, but should have nothing"),
         ("run = 'echo 1; false', prints = 1", 1, "exited with status 1"),
         ("run = 'echo ERROR: no table >&2 | wc -l', prints = 0", 0, "may prove nothing"),
