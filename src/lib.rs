@@ -264,7 +264,7 @@ pub mod sim {
     pub use rumormill_core::sim::*;
     #[doc(inline)]
     pub use rumormill_core::sim::{
-        Cause, Counters, Digest, Envelope, FileCall, FileOperation, Observer, TraceEvent,
+        Cause, Counters, Digest, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent,
     };
 
     /// The faults of a scenario. [`cluster`](crate::cluster) has their kinds.

@@ -13,7 +13,7 @@ use crate::base::topology::Adjacency;
 #[cfg(feature = "epidemic")]
 use crate::epidemic::{Setting, monte_carlo::Trials, monte_carlo::run_trials};
 pub use crate::node::client_hosts::{
-    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedRequest,
+    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedPacket, HostedRequest,
 };
 pub use crate::node::inspection::InspectedState;
 pub use crate::node::kernel::{Kernel, KernelEvent, ThreadStall};
@@ -65,6 +65,8 @@ pub use crate::sim::observer::WithoutLogs;
 pub use crate::sim::reactive::cues::{Cue, CueFinder, CueKind};
 pub use crate::sim::reactive::reactor::Reactor;
 pub use crate::sim::reactive::{ListedFaults, list_faults, with_reactor};
+pub use crate::watch::connections::is_tcp_segment;
+pub use crate::watch::log_files::is_log_file;
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::selection::analysis::MIN_HANG;
 pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Selection, Shape, Timeline};

@@ -23,10 +23,12 @@ use crate::scenario::Scenario;
 
 pub(crate) mod budget;
 pub(crate) mod determinism;
+pub(crate) mod drawable;
 pub(crate) mod failing_run;
 pub(crate) mod save;
 pub(crate) mod shrink;
 
+use drawable::Drawable;
 use failing_run::{FailingRun, ObservedRun};
 use save::save_failing_scenario;
 use shrink::{ScenarioRun, SearchLimits};
@@ -134,6 +136,8 @@ pub(super) struct Examined {
     pub(super) findings: Vec<Finding>,
     /// Their scenarios before shrinking.
     pub(super) files: Vec<PathBuf>,
+    /// What their diagrams need, by the file of each finding.
+    pub(super) drawables: IndexMap<PathBuf, Drawable>,
     /// Says for each failure that could not be shrunk why not.
     pub(super) notes: Vec<String>,
     /// An error if one could not be saved.
@@ -145,8 +149,13 @@ impl Examiner<'_> {
     pub(super) fn examine(&self, failed: FailedRuns) -> Examined {
         let mut runs: Vec<FailedRun> = failed.smallest.into_values().collect();
         runs.sort_by_key(FailedRun::size);
-        let mut examined =
-            Examined { findings: Vec::new(), files: Vec::new(), notes: Vec::new(), status: Ok(()) };
+        let mut examined = Examined {
+            findings: Vec::new(),
+            files: Vec::new(),
+            drawables: IndexMap::default(),
+            notes: Vec::new(),
+            status: Ok(()),
+        };
 
         // Each problem has its turn before one has a second.
         while let Some(index) = (0..runs.len()).min_by_key(|index| examined.count_turns(&runs[*index])) {
@@ -175,7 +184,7 @@ impl Examiner<'_> {
 
         if examined.findings.len() < MAX_SEARCHES && !self.limits.budget.is_zero() && !self.interrupt.is_set()
         {
-            match self.shrink(run, &file) {
+            match self.shrink(run, &file, examined) {
                 Ok(finding) => return finding,
                 Err(_) if self.interrupt.is_set() => {}
                 Err(failure) => {
@@ -183,10 +192,11 @@ impl Examiner<'_> {
                 }
             }
         }
+        examined.drawables.insert(file.clone(), Drawable::Unrecorded(Box::new(run.scenario.clone())));
         run.to_saved_finding(self.subject, &file)
     }
 
-    fn shrink(&self, run: &FailedRun, file: &Path) -> Result<Finding, Failure> {
+    fn shrink(&self, run: &FailedRun, file: &Path, examined: &mut Examined) -> Result<Finding, Failure> {
         let path = file.with_extension("small.json");
         let mut failing = match &run.observed {
             Some(observed) => FailingRun::after_run(self.subject, observed, self.progress),
@@ -196,6 +206,9 @@ impl Examiner<'_> {
         shrunk.write_result?;
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
+        examined
+            .drawables
+            .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
         Ok(Finding {
             message: Report::new(scenario, summary, Overridden::Yes, "").describe_cause(),
             faults: scenario.faults.iter().map(|fault| FaultGroup::of(&fault.fault)).collect(),
@@ -247,7 +260,13 @@ mod tests {
     fn a_failure_that_needs_only_a_kill_replaces_the_same_one_with_a_crash() {
         use FaultGroup::{Crash, Cut, Kill};
         let findings = vec![finding("a", Crash), finding("b", Crash), finding("a", Cut), finding("a", Kill)];
-        let mut examined = Examined { findings, files: Vec::new(), notes: Vec::new(), status: Ok(()) };
+        let mut examined = Examined {
+            findings,
+            files: Vec::new(),
+            drawables: IndexMap::default(),
+            notes: Vec::new(),
+            status: Ok(()),
+        };
         examined.merge_explained_findings();
 
         let left: Vec<_> = examined.findings.iter().map(|left| (left.identity.as_str(), left.runs)).collect();

@@ -8,6 +8,7 @@ use std::sync::Mutex;
 
 use super::calibration::calibrate;
 use super::findings::budget::Budget;
+use super::findings::drawable::Drawable;
 use super::findings::shrink::SearchLimits;
 use super::findings::{Examiner, FailedRun};
 use super::hunt_result::HuntResult;
@@ -54,6 +55,8 @@ pub(crate) struct Hunt<'a> {
 /// The result of a hunt, and what went wrong besides.
 pub(crate) struct EndedHunt {
     pub(crate) result: HuntResult,
+    /// Its first failure, unless an earlier hunt has found that.
+    pub(crate) first_failure: Option<Drawable>,
     /// The seeds that were run.
     pub(crate) seeds: Range<u64>,
     /// Remarks for the user, such as why a failure could not be shrunk.
@@ -140,7 +143,7 @@ impl Hunt<'_> {
                 (self.format_repeat)(&(run.scenario.seed..run.scenario.seed + 1))
             },
         };
-        let examined = examiner.examine(std::mem::take(&mut journal.failed_runs));
+        let mut examined = examiner.examine(std::mem::take(&mut journal.failed_runs));
 
         let mut result = journal.to_result(examined.findings);
         result.complete = !self.interrupt.is_set();
@@ -149,6 +152,8 @@ impl Hunt<'_> {
         if status.is_ok() {
             journal.remove_replaced_files(&examined.files, &result);
         }
-        EndedHunt { result, seeds, notes: examined.notes, status }
+        let first_failure =
+            result.failures.first().and_then(|first| examined.drawables.swap_remove(first.file.as_ref()?));
+        EndedHunt { result, first_failure, seeds, notes: examined.notes, status }
     }
 }

@@ -38,6 +38,9 @@ use crate::workload::Verdict;
 /// Real time of a hunt that has no seeds.
 const DEFAULT_DURATION: Duration = Duration::from_secs(300);
 
+/// Height of the diagram of the first failure, in lines.
+const DIAGRAM_LINES: usize = 22;
+
 /// Distance between the first seeds of two shards that have no last one.
 const SEEDS_PER_SHARD: u64 = 1_000_000_000;
 
@@ -159,7 +162,7 @@ fn run_hunt(
         format_repeat: &|seeds| command_for_part(subject, seeds),
         interrupt,
     };
-    let EndedHunt { result, seeds, notes, status } = hunt.run(empty)?;
+    let EndedHunt { result, first_failure, seeds, notes, status } = hunt.run(empty)?;
 
     for note in &notes {
         print_note(note);
@@ -175,8 +178,16 @@ fn run_hunt(
         }
     }
     add_cases(&result, suite);
+    let drawn =
+        if args.json { None } else { first_failure.and_then(|failure| failure.into_run(subject, interrupt)) };
+    let diagram = drawn.map_or_else(String::new, |(timeline, summary)| {
+        terminal.draw_diagram_without(&[], &timeline, &summary, DIAGRAM_LINES)
+    });
     let cost = describe_cost(terminal, now() - started_at);
-    print(out, &if args.json { result.to_json() } else { format_hunt(&result, terminal, &cost, commands) })?;
+    print(
+        out,
+        &if args.json { result.to_json() } else { format_hunt(&result, &diagram, terminal, &cost, commands) },
+    )?;
 
     status?;
     if !result.complete {
@@ -255,7 +266,7 @@ fn add_cases(result: &HuntResult, suite: &mut Suite) {
     }
     if result.failures.is_empty() {
         let message = describe_obstacle(result).unwrap_or_default();
-        let details = format_hunt(result, Terminal::PIPE, "", Vec::new());
+        let details = format_hunt(result, "", Terminal::PIPE, "", Vec::new());
         suite.add(Case {
             kind: message.clone(),
             message,

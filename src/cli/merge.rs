@@ -52,7 +52,11 @@ pub(super) fn merge(
         let whole = stored_hunt::merge(&args.parts, &args.out)?;
         print(
             out,
-            &if args.exports.json { whole.to_json() } else { format_hunt(&whole, terminal, "", Vec::new()) },
+            &if args.exports.json {
+                whole.to_json()
+            } else {
+                format_hunt(&whole, "", terminal, "", Vec::new())
+            },
         )?;
         return Ok(args.exports.to_exit_code(whole.verdict()));
     }

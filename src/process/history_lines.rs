@@ -9,6 +9,9 @@ use crate::base::time::Time;
 use crate::deployment::http::HttpError;
 use crate::workload::{Entry, Outcome, Phase, Reason};
 
+/// The file from which a check reads the history, on the disk of its host.
+pub(super) const HISTORY_FILE: &str = "tmp/history.jsonl";
+
 #[derive(Serialize)]
 struct Line<'a> {
     /// The position in the history, by which a check cites the operation.

@@ -9,7 +9,7 @@ use std::fmt::Display;
 use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::{
-    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, LogQueue, RECOVERY_TIME,
+    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedPacket, LogQueue, RECOVERY_TIME,
 };
 
 use super::external_node::{Body, ExternalNode, NodeContext, Timer};
@@ -48,6 +48,7 @@ mod faults;
 mod host_shell;
 mod identity;
 mod log_patterns;
+mod observed;
 mod once_in;
 mod one_client;
 mod outcomes;
@@ -68,6 +69,7 @@ use checks::Checks;
 use clients::Client;
 use host_shell::SPARE_HOST;
 use log_patterns::{ForbiddenLine, LogPatterns};
+use observed::{ArrivedPackets, Departure};
 use outcomes::Outcomes;
 use probes::ProbeTarget;
 use readiness::{RoleStage, Server, Stage};
@@ -112,6 +114,7 @@ pub(super) struct Servers {
     storm_end: Time,
     settle: Span,
     agenda: Agenda<Event>,
+    arrived: ArrivedPackets,
     /// Draws the latency of the agenda's packets. It loses none.
     links: Network,
     requests_wait_until: Time,
@@ -130,7 +133,7 @@ pub(super) struct Servers {
 
 enum Event {
     /// A packet arrives at a node or at the host of a client.
-    Packet(NodeId, Body),
+    Packet(NodeId, Body, Departure),
     /// The client with this index gets its request, or its clock advances.
     Client(usize),
     /// The client with this index has not answered an attempt at a final read in time.
@@ -208,6 +211,7 @@ impl Servers {
             storm_end: setup.storm_end,
             settle: scenario.settle,
             agenda: Agenda::default(),
+            arrived: ArrivedPackets::default(),
             links: new_links(setup, None),
             requests_wait_until: Time::ZERO,
             recovery_deadline: setup.storm_end + scenario.settle + RECOVERY_TIME,
@@ -249,6 +253,7 @@ impl Servers {
         }
         let mut result = self.machines.run_process(&mut self.run, input, ctx);
         self.log_killed_children(ctx);
+        self.read_log_files(me);
         if let Some(Ok(output)) = &result {
             self.report_crashed_child(&output.child_exits, me, ctx.host_time());
         }
@@ -312,7 +317,10 @@ impl Servers {
             && sent < Time::MAX
             && let Delivery::Once(due) = self.links.route(sender, receiver, now)
         {
-            self.agenda.add(due + sent.since(now) + MIN_LATENCY, Event::Packet(receiver, packet));
+            self.agenda.add(
+                due + sent.since(now) + MIN_LATENCY,
+                Event::Packet(receiver, packet, self.to_departure(sender, now)),
+            );
         }
     }
 
@@ -320,7 +328,7 @@ impl Servers {
     fn client_of(&self, event: &Event) -> Option<usize> {
         match event {
             Event::Client(index) | Event::Overdue(index) | Event::LateResponseDue(index) => Some(*index),
-            Event::Packet(receiver, _) => self.find_client(*receiver),
+            Event::Packet(receiver, ..) => self.find_client(*receiver),
             _ => None,
         }
     }
@@ -329,12 +337,12 @@ impl Servers {
     fn node_of(&self, event: &Event) -> NodeId {
         match (self.client_of(event), event) {
             (Some(index), _) => self.clients[index].node,
-            (None, Event::Packet(SPARE_HOST, _) | Event::BeginCheck | Event::WakeCheck) => {
+            (None, Event::Packet(SPARE_HOST, ..) | Event::BeginCheck | Event::WakeCheck) => {
                 self.deployment.first_node(self.deployment.served_role())
             }
             (
                 None,
-                Event::Packet(node, _)
+                Event::Packet(node, ..)
                 | Event::Task(node, _)
                 | Event::Probe(node, _)
                 | Event::Listened(node)
@@ -358,12 +366,15 @@ impl Servers {
             self.agenda.add(end, event);
             return None;
         }
+        if let Event::Packet(receiver, packet, departure) = &event {
+            self.note_arrival(*departure, *receiver, packet, ctx);
+        }
         match (event, client) {
-            (Event::Packet(SPARE_HOST, packet), None) => {
+            (Event::Packet(SPARE_HOST, packet, _), None) => {
                 self.step_check_host(StepInput::Packet(&packet.text), ctx)
             }
-            (Event::Packet(_, packet), None) => return Some(HostedInput::Message(packet)),
-            (Event::Packet(_, packet), Some(index)) => self.step_client(index, Some(&packet.text), ctx),
+            (Event::Packet(_, packet, _), None) => return Some(HostedInput::Message(packet)),
+            (Event::Packet(_, packet, _), Some(index)) => self.step_client(index, Some(&packet.text), ctx),
             // A client on a node runs only when the node does.
             (Event::Client(index), _) if self.has_clients_on_nodes() => {
                 return Some(HostedInput::Timer(Timer::Client(index)));
@@ -605,6 +616,10 @@ impl ClientHosts<ExternalNode> for Mutex<Servers> {
 
     fn count_starts(&self, node: NodeId) -> u32 {
         lock(self).run.startups[node.index()].start_count
+    }
+
+    fn take_packets(&self) -> Vec<HostedPacket<Body>> {
+        std::mem::take(&mut lock(self).arrived.list)
     }
 
     fn unready_servers(&self) -> Vec<NodeId> {

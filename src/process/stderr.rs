@@ -164,6 +164,14 @@ impl StderrLog {
         }
     }
 
+    /// Ends the current line, if one has begun, so that lines from another source can be added.
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub(super) fn end_open_line(&mut self) {
+        if self.is_mid_line || !self.partial_line.is_empty() {
+            self.add(b"\n");
+        }
+    }
+
     /// Treats the current line as complete.
     pub(super) fn flush(&mut self) {
         self.end_line();

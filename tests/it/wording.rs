@@ -24,6 +24,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ("the unit of --budget", &["runs", "run"]),
     ("how other programs mark an error in their logs", &["error:"]),
     ("layout of a text that is only shown", &["large"]),
+    ("words of SQL and of Redis' protocol", &["select ", " from ", " join ", "subscribe", "message"]),
 ];
 
 /// Splits a line into its string literals, each with the code before and after it.

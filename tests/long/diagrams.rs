@@ -16,7 +16,7 @@ fn with_fixtures(text: &str) -> String {
 fn check(workspace: &Workspace, command: &str, shown: &[&str], hidden: &[&str]) -> CommandOutput {
     let output = workspace.shell(&with_fixtures(command));
     let report = &output.stdout;
-    assert!(report.starts_with("FAIL") && report.lines().count() <= 35, "{output:?}");
+    assert!(report.starts_with("FAIL") && report.lines().count() <= 45, "{output:?}");
     let diagram = report.split("\n\n").nth(1).unwrap_or_default();
     let text =
         diagram.split_whitespace().filter(|word| !["│", "┊"].contains(word)).collect::<Vec<_>>().join(" ");
@@ -398,4 +398,86 @@ c = 'false'"#;
     let Some(workspace) = system(role) else { return };
     let output = check(&workspace, &test_with("kill", "db"), &["db is killed", "check: c ✗"], &[]);
     assert_says(&output, 1, &["a child of db (sh) exited with status 3 at 1.50 s", "stale pid file"]);
+}
+
+#[test]
+fn a_request_is_followed_through_three_tiers_and_its_retry() {
+    let Some(workspace) = system("") else { return };
+    let shown = [
+        "client front app store",
+        "PUT /id00007",
+        "PUT /id00007",
+        "claim /id00007 → yours",
+        "app is killed",
+        "502 Bad Gateway",
+        "(attempt 2)",
+        "claim /id00007 → taken",
+        "200 OK",
+        "GET /names",
+        "✗",
+    ];
+    check(
+        &workspace,
+        "cp FIXTURES/tiers/* .; \"$RUMORMILL\" run kill.json --trace trace.jsonl",
+        &shown,
+        &["save /", "background"],
+    );
+    let events = workspace.run(["replay", "trace.jsonl"]);
+    let is_of_client =
+        |line: &str| ["c0 -> ", " packet ", "tcp:80 PUT /id00007"].iter().all(|part| line.contains(part));
+    assert_eq!(events.stdout.lines().filter(|line| is_of_client(line)).count(), 2, "{events:?}");
+}
+
+#[test]
+fn a_diagram_goes_on_until_the_check_that_cites_an_earlier_request() {
+    let tables = r#"[roles.db]
+ready = 'true'
+run = 'while sleep 0.1; do echo beat >> $RUMORMILL_DATA/beats; done'
+[clients]
+run = 'while read line; do echo {}; done'
+requests = '''echo '{"type": "submit"}' '''
+[checks]
+done = { on = 'db', run = 'echo the job never ran; echo cite 0; exit 1' }"#;
+    let Some(workspace) = system(tables) else { return };
+    let operations = r#" --set 'operations=[{"at": "100ms", "node": "db", "request": {"type": "submit"}}]'"#;
+    let command = test_with("kill", "db") + operations;
+    let output =
+        check(&workspace, &command, &["submit", "db is killed", "check: done ✗"], &["history.jsonl"]);
+    assert_says(&output, 1, &["after a kill of db"]);
+    assert!(output.stdout.matches("bytes to data/beats").count() <= 3, "{}", output.stdout);
+}
+
+#[test]
+fn a_server_explains_its_refusal_only_in_a_log_file() {
+    let role =
+        "roles.web.run = 'printf fatal: >> web.log; sleep 0.1; printf \" no colour\" >> web.log; exit 1'";
+    let Some(workspace) = system(role) else { return };
+    let output = workspace.run(["test"]);
+    assert!(output.stderr.contains("fatal: no colour"), "{output:?}");
+}
+
+#[test]
+fn lines_in_log_files_are_drawn_and_searched_but_data_is_not() {
+    let tables = r#"logs.never = ['^panic']
+roles.web.ready = 'true'
+roles.web.run = '''cd $RUMORMILL_DATA; sleep 0.5; echo panic as data >> wal.log; echo WARN twice | tee -a web.log
+sleep 0.5; echo panic at last >> web.log; sleep 100'''"#;
+    let Some(workspace) = system(tables) else { return };
+    let output = check(
+        &workspace,
+        "\"$RUMORMILL\" test --trace trace.jsonl",
+        &["to data/wal.log", "✗"],
+        &["to data/web.log"],
+    );
+    assert_says(&output, 1, &["matches logs.never: panic at last"]);
+    assert_eq!(workspace.read("trace.jsonl").matches(r#""text": "WARN twice""#).count(), 1);
+}
+
+#[test]
+fn a_hunt_draws_its_first_failure_whether_or_not_it_shrinks_it() {
+    for budget in ["0s", "20runs"] {
+        let output =
+            Workspace::new().run(["hunt", "lossy-without-repair", "--seeds", "0..1", "--budget", budget]);
+        assert_eq!(output.stdout.matches('✗').count(), 1, "{output:?}");
+    }
 }

@@ -2,10 +2,12 @@
 
 use super::deviations::InputSource;
 use super::host::{NodeState, QueuedInput};
-use super::{Sim, TraceEvent};
+use super::{Observer as _, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::node::client_hosts::{ClientHostEvent, DueEvent, HostedInput, HostedInputOf, HostedRequest};
+use crate::node::client_hosts::{
+    ClientHostEvent, DueEvent, HostedInput, HostedInputOf, HostedPacket, HostedRequest,
+};
 use crate::node::kernel::KernelEvent;
 use crate::node::{Call, EventOf, Input, Node, Source};
 use crate::workload::{EventCollector, Operation, Phase};
@@ -38,6 +40,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.counters.events += u64::from(!is_tick);
         if let Some(input) = self.notify_client_hosts(id, ClientHostEvent::Due) {
             self.receive_from_client_host(id, input);
+        }
+    }
+
+    /// Shows the observer the packets that have arrived outside the network. The nemesis does not get them, so they cannot change a run.
+    #[inline(always)]
+    pub(super) fn report_hosted_packets(&mut self) {
+        let (Some(hosts), Some(attached)) = (N::client_hosts(&self.config), &mut self.observer) else {
+            return;
+        };
+        for HostedPacket { src, dst, sent, body } in hosts.take_packets() {
+            if attached.observer.wants_logs() {
+                attached.observer.see(self.now, &TraceEvent::Packet { src, dst, sent, body: &body });
+            }
         }
     }
 

@@ -125,7 +125,10 @@ impl TraceEvent<'_> {
             TraceEvent::Synced { node, blocks } => (25, node.0, u32::from(*blocks)),
             TraceEvent::WritesLost(node) | TraceEvent::FilesLost(node, _) => (26, node.0, 0),
             TraceEvent::Stall { node, thread, .. } => (31, node.0, *thread),
-            TraceEvent::Log(..) | TraceEvent::File(..) | TraceEvent::Wait { .. } => {
+            TraceEvent::Log(..)
+            | TraceEvent::File(..)
+            | TraceEvent::Wait { .. }
+            | TraceEvent::Packet { .. } => {
                 unreachable!("annotations are no part of the digest")
             }
         };

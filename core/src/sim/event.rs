@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::Rejection;
+use crate::node::client_hosts::PacketHost;
 use crate::node::file_operation::FileOperation;
 use crate::node::service::Service;
 use crate::node::wire::Payload;
@@ -113,12 +114,27 @@ pub enum TraceEvent<'a> {
         /// When the wait began, if that is known.
         since: Option<Time>,
     },
+    /// A packet of a client program or of a check arrives, or one for them. The packets that servers have exchanged during their boot are
+    /// reported at time 0. It is an [annotation](TraceEvent::is_annotation).
+    Packet {
+        /// The sender.
+        src: PacketHost,
+        /// The receiver. A node may be down or paused.
+        dst: PacketHost,
+        /// When it was sent.
+        sent: Time,
+        /// The packet, in the same form as one between nodes.
+        body: &'a dyn Payload,
+    },
 }
 
 impl TraceEvent<'_> {
-    /// Returns whether the event only shows what happens inside a node. Such events are not counted, and are no part of the digest.
+    /// Returns whether the event only shows what happens inside a node or outside the cluster. Such events are not counted, and are no part of the digest.
     pub fn is_annotation(&self) -> bool {
-        matches!(self, TraceEvent::Log(..) | TraceEvent::File(..) | TraceEvent::Wait { .. })
+        matches!(
+            self,
+            TraceEvent::Log(..) | TraceEvent::File(..) | TraceEvent::Wait { .. } | TraceEvent::Packet { .. }
+        )
     }
 }
 

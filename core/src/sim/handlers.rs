@@ -97,6 +97,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     pub(super) fn start(&mut self, id: NodeId) {
+        self.report_hosted_packets();
         let incarnation = self.hosts[id.index()].incarnation;
         self.record_rare(TraceEvent::Start(id, incarnation), &());
         if self.now > Time::ZERO {
@@ -146,9 +147,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         event: ClientHostEvent<N>,
     ) -> Option<HostedInputOf<N>> {
         let hosts = N::client_hosts(&self.config)?;
+        // A packet is reported after the lines that precede it, and before those that it causes.
+        if let Some(attached) = &mut self.observer {
+            attached.report_logs();
+        }
         let env = self.env.for_handler(id, self.hosts[id.index()].incarnation, Source::Start, self.now);
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
+        self.report_hosted_packets();
         // The effects are responses, which do not wait for the node's disk.
         if const { N::DURABILITY.needs_sync() } {
             self.drain_outbox(id, outbox);

@@ -66,6 +66,7 @@ mod timers;
 mod untouched_faults;
 mod when_busy;
 
+pub use crate::node::client_hosts::PacketHost;
 pub use crate::node::file_operation::{FileCall, FileOperation};
 pub use counters::Counters;
 pub use digest::Digest;

@@ -4,11 +4,11 @@
 
 use std::fmt;
 
-use super::trace::{DROP_ANSWER, FILE, LOG, WAIT};
+use super::trace::{CHECKS, DROP_ANSWER, FILE, LOG, PACKET, WAIT};
 use crate::base::id::{ClientId, NodeId};
 use crate::node::service::Service;
 use crate::node::wire::Payload;
-use crate::sim::{Cause, Envelope, TraceEvent};
+use crate::sim::{Cause, Envelope, PacketHost, TraceEvent};
 
 /// The fields that several kinds of events have.
 #[derive(Default)]
@@ -82,6 +82,9 @@ impl<'a> EventFields<'a> {
             TraceEvent::Log(node, _) => at_node(LOG, node),
             TraceEvent::File(node, _) => at_node(FILE, node),
             TraceEvent::Wait { node, .. } => at_node(WAIT, node),
+            TraceEvent::Packet { src, dst, body, .. } => {
+                between(PACKET, src.into(), dst.into()).with_body(body)
+            }
         }
     }
 
@@ -105,6 +108,17 @@ pub(super) enum Endpoint {
     Node(NodeId),
     Client(ClientId),
     Service(Service),
+    Checks,
+}
+
+impl From<PacketHost> for Endpoint {
+    fn from(host: PacketHost) -> Endpoint {
+        match host {
+            PacketHost::Node(node) => Endpoint::Node(node),
+            PacketHost::Client(client) => Endpoint::Client(client),
+            PacketHost::Checks => Endpoint::Checks,
+        }
+    }
 }
 
 impl fmt::Display for Endpoint {
@@ -113,6 +127,7 @@ impl fmt::Display for Endpoint {
             Endpoint::Node(node) => write!(f, "{node:?}"),
             Endpoint::Client(client) => client.fmt(f),
             Endpoint::Service(service) => service.fmt(f),
+            Endpoint::Checks => f.write_str(CHECKS),
         }
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or carry a value of the
 //! evidence; `contrast` finds those that a passing run lacks. `rules` proposes rows, `choice` takes those that fit, and `rows` puts them
-//! into words. Rows keep the order of the run, so a cause always stands above its effects. No module here knows a protocol.
+//! into words. Rows keep the order of the run, so a cause always stands above its effects. If clients are programs, `flows`
+//! adds the calls that the cited requests cause. No other module here knows a protocol.
 
 use std::fmt;
 
@@ -11,15 +12,18 @@ use crate::base::text::format_thousands;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::evidence::{CitedOperation, Proof};
+use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem};
 
 pub(crate) mod analysis;
+mod beside_flows;
 mod candidates;
 mod causes;
 mod choice;
 mod contrast;
 mod event_kind;
 mod fault_words;
+mod flows;
 mod identifiers;
 mod labels;
 mod log_lines;
@@ -29,8 +33,11 @@ mod rows;
 mod rules;
 mod texts;
 mod timeline;
+mod transfers;
 
-use analysis::Analysis;
+use analysis::{Analysis, Role};
+use flows::Flows;
+use flows::steps::Steps;
 pub use labels::Label;
 pub use timeline::Timeline;
 use timeline::{Event, Note};
@@ -39,6 +46,10 @@ use timeline::{Event, Note};
 const MAX_FOLLOWED_VALUES: usize = 8;
 /// Maximum number of rows besides those of cited operations, whatever the caller allows.
 const MAX_ROWS: usize = 300;
+/// Number of rows that the diagram of a service may have, even if the caller offers fewer. Two attempts at a transaction need about 30.
+const SERVICE_ROWS: usize = 60;
+/// Maximum number of rows that the packets of clients add to the diagram of any other system.
+const MAX_CLIENT_ROWS: usize = 6;
 
 /// What a diagram is about. The default is about the end of the run.
 #[derive(Clone, Debug, Default)]
@@ -58,6 +69,10 @@ pub struct Focus {
     quoted_lines: Vec<String>,
     /// The kind of the problem, if no outcome of a request shows it.
     problem: Option<String>,
+    /// Whether the problem is a failed check of a system file.
+    is_check: bool,
+    /// The text of the problem. A check that cites nothing may name an id or a key in it.
+    sentence: String,
 }
 
 impl Focus {
@@ -65,12 +80,24 @@ impl Focus {
     pub fn new(evidence: Option<&Evidence>, problems: &[Problem]) -> Focus {
         let problems = if evidence.is_some() { &problems[..problems.len().min(1)] } else { problems };
         let values = problems.iter().filter_map(|problem| problem.value.clone());
-        Focus::with_values(evidence, values).with_kind(problems.first().map_or("", |problem| &problem.kind))
+        let focus = Focus::with_values(evidence, values);
+        match problems.first() {
+            Some(problem) => focus.with_kind(&problem.kind).with_sentence(&problem.text),
+            None => focus,
+        }
+    }
+
+    /// Adds the text of the first problem.
+    pub fn with_sentence(self, text: &str) -> Focus {
+        Focus { sentence: text.to_owned(), ..self }
     }
 
     /// Adds the [kind](Problem::kind) of the first problem. A panic, an exit or a failed check is no event of the run, so only this gives it a row.
-    pub fn with_kind(self, kind: &str) -> Focus {
-        let has_row = self.until.is_some() && self.offending.is_none() && !kind.is_empty();
+    pub fn with_kind(mut self, kind: &str) -> Focus {
+        self.is_check = ProblemKind::from_kind(kind) == Some(ProblemKind::Check);
+        // A check that cites only earlier requests has found the problem by itself.
+        let is_late_check = self.is_check && self.cited.iter().all(|cited| cited.completed < self.until);
+        let has_row = self.until.is_some() && (self.offending.is_none() || is_late_check) && !kind.is_empty();
         Focus { problem: has_row.then(|| kind.to_owned()), ..self }
     }
 
@@ -90,8 +117,7 @@ impl Focus {
                 }
                 Some(Proof::Linearizability(_)) | None => Vec::new(),
             },
-            quoted_lines: Vec::new(),
-            problem: None,
+            ..Focus::default()
         }
     }
 
@@ -109,12 +135,23 @@ impl Focus {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Selection {
-    /// The nodes that have a lane, in order. Each node of a row is among them.
+    /// The nodes that have a lane, in order. Each node of a row is among them. Clients and checks have ids that no node has.
     pub lanes: Vec<NodeId>,
+    /// The name of each lane.
+    pub names: Vec<String>,
+    /// Whether the clients are programs that send packets.
+    pub has_clients: bool,
     /// The rows, in the order of the run.
     pub rows: Vec<Row>,
     /// A line that counts what is not shown, or "" if everything is.
     pub omitted: String,
+}
+
+impl Selection {
+    /// Returns the position of a node of a row among the lanes.
+    pub fn lane_of(&self, node: NodeId) -> usize {
+        self.lanes.iter().position(|lane| *lane == node).expect("each node of a row has a lane")
+    }
 }
 
 /// One row of a diagram.
@@ -131,7 +168,7 @@ pub struct Row {
     pub label: Label,
     /// What the diagram adds to the label, such as "dropped" or "x6, until 16.85 s". May be empty.
     pub remark: String,
-    /// The index of the operation, if the row shows its request or its outcome.
+    /// The index of the operation, if the row shows its request, its outcome, or a call that it causes.
     pub operation: Option<usize>,
     /// Whether the row shows the outcome that is wrong.
     pub is_offending: bool,
@@ -204,24 +241,48 @@ pub enum LaneState {
 }
 
 impl Timeline {
-    /// Selects at most `max_rows` rows, or more if the cited operations need them.
+    /// Selects at most `max_rows` rows, or more if the cited operations and their calls need them.
     pub fn select(&self, focus: &Focus, max_rows: usize) -> Selection {
-        self.with_selector(focus, |select| select(max_rows))
+        self.with_selector(focus, max_rows, |select, max_rows| select(max_rows))
     }
 
-    /// Analyses the run once, and passes a function that selects a number of rows to `draw`.
+    /// Analyses the run once. `draw` gets a function that selects a number of rows, and `height` with the further room that calls need.
     pub(super) fn with_selector<T>(
         &self,
         focus: &Focus,
-        draw: impl FnOnce(&dyn Fn(usize) -> Selection) -> T,
+        height: usize,
+        draw: impl FnOnce(&dyn Fn(usize) -> Selection, usize) -> T,
     ) -> T {
-        let analysis = Analysis::new(self, focus);
+        let mut analysis = Analysis::new(self, focus);
+        let flows = Flows::new(self, &analysis);
+        if flows.is_service {
+            for index in flows.main_requests() {
+                analysis.requests[index].role = analysis.requests[index].role.max(Role::Cited);
+            }
+        }
         let candidates = candidates::find_candidates(&analysis);
         let proposals = rules::propose(&analysis, &candidates);
-        draw(&|max_rows| {
+
+        let select = |max_rows: usize| {
             let max_rows = max_rows.min(MAX_ROWS).saturating_sub(focus.problem.iter().len());
-            rows::to_selection(&analysis, &choice::choose(&analysis, &proposals, max_rows), max_rows)
-        })
+            let reserved = (analysis.faults.len().min(beside_flows::MAX_FAULTS) + 2).min(max_rows / 3);
+            let steps = Steps::choose(
+                &flows,
+                &analysis,
+                if flows.is_service { max_rows - reserved } else { MAX_CLIENT_ROWS },
+            );
+            let proposals = beside_flows::adapt(&analysis, &proposals, &steps);
+            let mut other_rows = max_rows.saturating_sub(steps.count_rows());
+            if flows.is_service {
+                other_rows += rows::count_rows(&analysis, &steps, &proposals.cited);
+            }
+            let chosen = choice::choose(&analysis, &steps, &proposals, other_rows);
+            rows::to_selection(&analysis, steps, &chosen, max_rows)
+        };
+        if flows.is_service {
+            return draw(&select, height.max(SERVICE_ROWS));
+        }
+        draw(&select, height.saturating_add(Steps::choose(&flows, &analysis, MAX_CLIENT_ROWS).list.len()))
     }
 }
 

@@ -31,6 +31,12 @@ pub(crate) const FILE: &str = "file";
 /// The `kind` of a line for threads that wait.
 pub(crate) const WAIT: &str = "wait";
 
+/// The `kind` of a line for a packet of a client, of a check or of the boot.
+pub(crate) const PACKET: &str = "packet";
+
+/// The `src` or `dst` of a packet of a check.
+pub(crate) const CHECKS: &str = "check";
+
 /// The `kind` of the last line, which has the result of the run.
 pub const RESULT: &str = "result";
 
@@ -166,6 +172,7 @@ impl<W: Write> Tracer<W> {
                 self.push_u64(u64::from(id));
             }
             Endpoint::Service(service) => self.push_str(service.name()),
+            Endpoint::Checks => self.push_str(CHECKS),
         }
     }
 
@@ -263,6 +270,7 @@ impl<W: Write> Tracer<W> {
                     self.push_u64_field("since_ns", since.as_nanos());
                 }
             }
+            TraceEvent::Packet { sent, .. } => self.push_u64_field("sent_ns", sent.as_nanos()),
             TraceEvent::PauseEnds(_) => self.push_json_field("down", &true),
             TraceEvent::Invoke(.., access) => {
                 self.push_json_field("changes", &(access == ReadOrWrite::Changes))

@@ -6,18 +6,22 @@
 use std::io::{self, Write};
 
 use crate::base::id::NodeId;
-use crate::base::text::printable;
+use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
 use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
+use crate::watch::connections::Connections;
 use crate::watch::descriptions::{
     describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
+    payload_type,
 };
 use crate::watch::event_fields::{Endpoint, EventFields};
 use crate::watch::states::LastStates;
 
 const MAX_BODY_CHARS: usize = 100;
+/// Maximum length of the statements or results in a packet, in characters.
+const MAX_MESSAGES_CHARS: usize = 1_000;
 
 /// A filter for events: a time window, and optionally a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +56,7 @@ pub struct Transcript<W: Write> {
     events_seen: u64,
     /// Whether the fault that has begun last is a kill. Nodes go down directly after the start of their fault.
     is_in_kill: bool,
+    connections: Connections,
     pub(crate) states: LastStates,
 }
 
@@ -66,6 +71,7 @@ impl<W: Write> Transcript<W> {
             lines_written: 0,
             events_seen: 0,
             is_in_kill: false,
+            connections: Connections::default(),
             states: LastStates::default(),
         }
     }
@@ -97,10 +103,13 @@ impl<W: Write> Transcript<W> {
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         self.states.see(event);
+        let segment = self.connections.see(event);
         match event {
             TraceEvent::FaultBegins(_, fault) => {
                 self.is_in_kill = matches!(fault.fault, FaultKind::Kill(_) | FaultKind::NewAddress(_))
             }
+            // The boot is no part of the scenario.
+            TraceEvent::Packet { .. } if time == Time::ZERO => return,
             TraceEvent::Deviates(..) => self.is_in_kill = false,
             _ => {}
         }
@@ -116,7 +125,14 @@ impl<W: Write> Observer for Transcript<W> {
         if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
             fields.kind = "kill";
         }
-        self.write_line(&format_line(time, event, &fields, &self.names));
+        let body = match (fields.body, segment.and_then(|segment| segment.describe())) {
+            (Some(body), Some(text)) => {
+                format!("{} {}", payload_type(body), truncate_chars(&text, MAX_MESSAGES_CHARS))
+            }
+            (Some(body), None) => describe_payload(body, MAX_BODY_CHARS),
+            (None, _) => String::new(),
+        };
+        self.write_line(&format_line(time, &fields, &self.names, &describe_details(event, &fields, body)));
     }
 
     fn wants_states(&self) -> bool {
@@ -149,10 +165,10 @@ fn name_of(endpoint: Endpoint, names: &[String]) -> String {
     endpoint.to_string()
 }
 
-fn format_line(time: Time, event: &TraceEvent<'_>, fields: &EventFields<'_>, names: &[String]) -> String {
+fn format_line(time: Time, fields: &EventFields<'_>, names: &[String], details: &str) -> String {
     let endpoints: Vec<_> =
         fields.src.iter().chain(&fields.dst).map(|endpoint| name_of(*endpoint, names)).collect();
-    format_columns(time, &endpoints.join(" -> "), fields.kind, &describe_details(event, fields))
+    format_columns(time, &endpoints.join(" -> "), fields.kind, details)
 }
 
 fn format_columns(time: Time, endpoints: &str, kind: &str, details: &str) -> String {
@@ -160,8 +176,7 @@ fn format_columns(time: Time, endpoints: &str, kind: &str, details: &str) -> Str
 }
 
 /// Returns the last column of an event's line.
-fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String {
-    let body = fields.body.map(|body| describe_payload(body, MAX_BODY_CHARS)).unwrap_or_default();
+fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>, body: String) -> String {
     match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),
@@ -172,6 +187,7 @@ fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String 
             format!("{code}: {}", printable(text))
         }
         TraceEvent::Deliver(envelope, _) => format!("{body} (sent {})", format_time(envelope.sent)),
+        TraceEvent::Packet { sent, .. } => format!("{body} (sent {})", format_time(sent)),
         TraceEvent::Drop(envelope, cause, message) => {
             format!("{}: {body} (sent {})", describe_message_drop(message, cause), format_time(envelope.sent))
         }

@@ -65,7 +65,7 @@ impl ProblemKind {
     }
 
     /// Like [`of`](ProblemKind::of), for the [`kind`](Problem::kind) of a problem.
-    pub(crate) fn from_kind(kind: &str) -> Option<ProblemKind> {
+    pub fn from_kind(kind: &str) -> Option<ProblemKind> {
         ProblemKind::from_id(kind.split_once(": ").map_or(kind, |(id, _)| id))
     }
 

@@ -26,6 +26,7 @@ mod extents;
 mod full;
 mod image;
 mod journal;
+mod log_text;
 mod lower_layer;
 mod operations;
 mod paths;
@@ -42,6 +43,7 @@ pub use copies::KeptDisks;
 pub(crate) use disk::{Disk, Inode};
 pub use full::SpaceFault;
 pub(crate) use journal::NameChange;
+pub(crate) use log_text::MAX_LOG_BYTES;
 pub(crate) use lower_layer::with_rights;
 pub(crate) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
 pub(crate) use stand_ins::{CONTROL_GROUPS, StandIns};
@@ -145,6 +147,18 @@ impl Disks {
         self.find(node).map_or_else(Vec::new, |disk| lock(&disk).take_operations())
     }
 
+    /// Returns the whole lines that the processes of a node have written to log files since the last call.
+    pub fn take_log_lines(&self, node: NodeId) -> Vec<u8> {
+        self.find(node).map_or_else(Vec::new, |disk| std::mem::take(&mut lock(&disk).log_text.lines))
+    }
+
+    /// Treats the unfinished lines in the log files of a node as whole ones.
+    pub fn end_log_lines(&self, node: NodeId) {
+        if let Some(disk) = self.find(node) {
+            lock(&disk).log_text.end_lines();
+        }
+    }
+
     /// Completes the syncs that a node has begun, and that no simulator will end.
     pub fn end_syncs_of(&self, node: NodeId) {
         if let Some(disk) = self.find(node) {
@@ -236,6 +250,7 @@ impl ProgramDisks for Disks {
         let disk = &mut *lock(&disk);
         disk.abandon_syncs(loss);
         disk.operations.clear();
+        disk.log_text = log_text::LogText::default();
         let losses = match loss {
             DataLoss::Nothing => disk.close_all().map(|()| None),
             DataLoss::WholeDisk => {

@@ -1,7 +1,9 @@
 //! The hosts of client programs, which take the requests of a workload and speak a server's own protocol to the nodes.
 //!
-//! They are not members of the cluster: they apply the faults of their links themselves, and their packets are no events of a run. Only external programs have
-//! such hosts, and users have no path to these types.
+//! They are not members of the cluster: they apply the faults of their links themselves, and their packets are only annotations of a run. Only external programs have
+//! such hosts, and users have a path only to [`PacketHost`].
+
+use std::fmt;
 
 use super::{Call, Context, Node, RequestOf};
 use crate::base::id::{ClientId, NodeId};
@@ -26,6 +28,9 @@ pub trait ClientHosts<N: Node> {
 
     /// Returns how often the server of a node has started. The hosts also restart servers on nodes that stay up.
     fn count_starts(&self, node: NodeId) -> u32;
+
+    /// Removes and returns the packets that have arrived since the last call, for the observers.
+    fn take_packets(&self) -> Vec<HostedPacket<N::Message>>;
 
     /// Handles an event, also if the node of the context is down. Returns an input that arrives at this node now.
     fn handle(&self, event: ClientHostEvent<N>, ctx: &mut Context<'_, N>) -> Option<HostedInputOf<N>>;
@@ -77,4 +82,38 @@ pub struct HostedRequest<Q> {
     pub worker: ClientId,
     /// Whether it is one of the final reads.
     pub is_final: bool,
+}
+
+/// A packet that has travelled outside the simulator's network.
+#[derive(Debug)]
+pub struct HostedPacket<M> {
+    /// The sender.
+    pub src: PacketHost,
+    /// The receiver.
+    pub dst: PacketHost,
+    /// When it was sent.
+    pub sent: Time,
+    /// The packet.
+    pub body: M,
+}
+
+/// The sender or the receiver of a packet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum PacketHost {
+    /// A node.
+    Node(NodeId),
+    /// The host of the program that acts for this client.
+    Client(ClientId),
+    /// The host on which the checks of a system file run.
+    Checks,
+}
+
+impl fmt::Display for PacketHost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            PacketHost::Node(node) => node.fmt(f),
+            PacketHost::Client(client) => client.fmt(f),
+            PacketHost::Checks => f.write_str("check"),
+        }
+    }
 }

@@ -212,7 +212,7 @@ impl Servers {
             }
             .to_owned();
         } else if advice.is_empty() && log.is_empty() {
-            advice = ", and its log is empty; let it log to stdout or stderr".to_owned();
+            advice = ", and its log is empty; let it log to stdout, stderr or a file in /var/log".to_owned();
         }
         let (kind, text) = if self.run.boot_time.is_none() {
             (ViolationKind::NotReady, format!("the server of {node} {words} before the test began{advice}"))

@@ -12,6 +12,7 @@ use super::tasks::{END_MARK, STDERR_MARK};
 use crate::base::id::{Members, NodeId};
 use crate::base::text::shell_word;
 use crate::deployment::{Deployment, RoleId};
+use crate::process::history_lines::HISTORY_FILE;
 use crate::process::scripts::advise_on_script;
 use crate::process::system::{ClientKind, SHELL, Task};
 use crate::scenario::Scenario;
@@ -82,7 +83,7 @@ impl Scripts {
     pub(super) fn for_check(command: &str, history: &str) -> String {
         let run = format!("{} <\"$RUMORMILL_HISTORY\" 2>&1 >&3 3>&-", in_new_shell(command));
         format!(
-            "export RUMORMILL_HISTORY=/simdisk/tmp/history.jsonl\ncommand -p cat >\"$RUMORMILL_HISTORY\" <<'END'\n{history}END\n{}",
+            "export RUMORMILL_HISTORY=/simdisk/{HISTORY_FILE}\ncommand -p cat >\"$RUMORMILL_HISTORY\" <<'END'\n{history}END\n{}",
             with_stderr_apart(&run, Task::Check)
         )
     }

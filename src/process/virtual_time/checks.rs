@@ -183,6 +183,10 @@ impl EndedRun<'_> {
     ) {
         let CheckFailure { problem, identity, cited, nodes } = failure;
         let mut evidence = self.judge.cite(&cluster.history(), &cited, nodes, cluster.now());
+        // Unless a final request shows the problem, anything that has happened before the check may have caused it.
+        if !evidence.operations.iter().any(|operation| operation.is_final) {
+            evidence.certain_at = cluster.now();
+        }
         let numbers = cluster.operation_indices();
         for operation in &mut evidence.operations {
             operation.index = numbers[operation.index];

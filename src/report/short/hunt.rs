@@ -12,8 +12,14 @@ use crate::campaign::tally::{CountedWarning, Tally};
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
 use crate::workload::Verdict;
 
-/// Returns the report. `cost` is the time that the hunt took, and `commands` are rows for its end.
-pub(crate) fn format_hunt(result: &HuntResult, terminal: Terminal, cost: &str, commands: Vec<Row>) -> String {
+/// Returns the report. `diagram` is that of the first failure, `cost` is the time that the hunt took, and `commands` are rows for its end.
+pub(crate) fn format_hunt(
+    result: &HuntResult,
+    diagram: &str,
+    terminal: Terminal,
+    cost: &str,
+    commands: Vec<Row>,
+) -> String {
     let mut screen = Screen::new(terminal);
     let runs = format_count(result.tally.runs, "run");
     let outcome = match result.failures.len() {
@@ -34,6 +40,10 @@ pub(crate) fn format_hunt(result: &HuntResult, terminal: Terminal, cost: &str, c
         screen.row(&format!("{number}"), &describe_finding(finding));
         screen.row("", &finding.message);
         screen.add_rows(finding.file.as_ref().map(|file| Row::command("", &from_os(file.as_os_str()))));
+        if number == 1 && !diagram.is_empty() {
+            screen.blank();
+            screen.verbatim(diagram);
+        }
     }
     screen.blank();
     screen.add_rows(list_warnings(result));

@@ -9,8 +9,10 @@ use rumormill::watch::sequence_diagram::SequenceDiagram;
 use crate::program::{Workspace, skip_without};
 use crate::support::root;
 
+mod connections;
 mod laws;
 mod scripted;
+mod services;
 
 /// Returns the diagram of a run of `flood` on a line of nodes, in which n0 broadcasts 3.
 fn flood(nodes: u32, retry: &str, fault: &str) -> String {

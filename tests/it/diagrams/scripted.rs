@@ -502,12 +502,12 @@ fn requests_that_are_not_cited_have_the_same_wording() {
 }
 
 #[test]
-fn a_response_that_outlives_its_node_stands_before_the_crash() {
+fn a_response_that_outlives_its_node_stands_after_the_crash() {
     let mut script = Script::default();
     script.at(1_000).write(0).at(1_002).see(TraceEvent::Crash(NodeId(0))).at(1_003).answer(0);
     script.at(2_000).read(1).answer(1);
     let text = script.draw(&script.focus(), 100, 10);
-    assert!(text.split_once("write key 0 = 4 → ok").unwrap().1.contains("n0 crashes"), "{text}");
+    assert!(text.split_once("n0 crashes").unwrap().1.contains("write key 0 = 4 → ok"), "{text}");
 }
 
 #[test]
@@ -546,4 +546,17 @@ fn a_hang_shows_its_first_request_and_the_waiting_threads() {
     script.at(9_500).see(TraceEvent::Wait { node, waiter: "2 threads", awaited: "a lock", since });
     let text = script.draw(&focus, 100, 5);
     assert!(text.contains("1.000 s") && text.contains("2 threads waiting for a lock"), "{text}");
+}
+
+#[test]
+fn a_line_during_a_request_at_time_0_is_no_part_of_the_start() {
+    let mut script = Script::default();
+    script
+        .see(TraceEvent::Start(NodeId(0), 0))
+        .log(0, "starting")
+        .read(0)
+        .log(0, "using the cache")
+        .answer(0);
+    let text = script.draw(&script.focus(), 100, 12);
+    assert!(text.contains("using the cache") && !text.contains("starting"), "{text}");
 }

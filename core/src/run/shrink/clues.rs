@@ -9,6 +9,7 @@ use crate::run::{Protocol, Summary};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::aimed_faults::AimedHit;
 use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
 
 /// The parts of a scenario that its failure probably needs. They only guide the search: every candidate is run. The default is no evidence.
 #[derive(Clone, Debug, Default)]
@@ -50,7 +51,9 @@ impl Clues {
         }
         nodes.sort_unstable();
         nodes.dedup();
-        let needs_final_requests = cited.iter().any(|operation| operation.is_final);
+        // A check that cites requests runs at the end, as a final request does.
+        let is_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+        let needs_final_requests = cited.iter().any(|operation| operation.is_final || is_check);
         Clues {
             operations,
             operations_of_keys: Vec::new(),

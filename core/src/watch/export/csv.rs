@@ -19,6 +19,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
             envelope.sent.as_nanos().to_string()
         }
+        TraceEvent::Packet { sent, .. } => sent.as_nanos().to_string(),
         _ => String::new(),
     };
     let drop_cause = match *event {

@@ -147,7 +147,10 @@ impl Diagram {
                 self.add_log(now, *node, &describe_wait(waiter, awaited, *since))
             }
             // Omitted, because these frequent events would crowd out the messages.
-            TraceEvent::Request(..) | TraceEvent::Timer(..) | TraceEvent::Event(..) => {}
+            TraceEvent::Request(..)
+            | TraceEvent::Timer(..)
+            | TraceEvent::Event(..)
+            | TraceEvent::Packet { .. } => {}
         }
     }
 

@@ -156,7 +156,7 @@ impl PerfettoEncoder {
                 let name = format!("log: {}", truncate_chars(text, MAX_LOG_NAME_CHARS));
                 self.add_slice(node_track(node), &name, now..now, json!({ "text": text }));
             }
-            TraceEvent::Request(..) | TraceEvent::Event(..) => {}
+            TraceEvent::Request(..) | TraceEvent::Event(..) | TraceEvent::Packet { .. } => {}
         }
         std::mem::take(&mut self.lines)
     }

@@ -18,6 +18,7 @@ use crate::node::inspection::InspectedState;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
+use crate::watch::connections::{Connections, Segment};
 use crate::watch::descriptions::{describe_payload, describe_wait, format_seconds, payload_type};
 use crate::watch::selection::Timeline;
 use crate::watch::transcript::Window;
@@ -68,6 +69,9 @@ pub struct Recorder {
     timer_name: String,
     max_timers: usize,
     timeline: Option<Timeline>,
+    connections: Connections,
+    /// What the present event means, if it is a packet and a page may show it.
+    segment: Option<Segment>,
     logs: LastLogLines,
     activity: LastLogLines,
 }
@@ -91,6 +95,8 @@ impl Recorder {
             timer_name: String::new(),
             max_timers: usize::MAX,
             timeline: None,
+            connections: Connections::default(),
+            segment: None,
             logs: LastLogLines::default(),
             activity: LastLogLines::default(),
         }
@@ -173,7 +179,8 @@ impl Recorder {
             None => self.recording.kinds.intern(&texts::body_type(&body)),
         };
         if (self.window.from..=self.window.until).contains(&now) && self.recording.bodies.has_room(index) {
-            self.recording.bodies.push(index, &body);
+            let readable = self.segment.as_ref().and_then(|segment| segment.to_readable_body(&body));
+            self.recording.bodies.push(index, readable.as_ref().unwrap_or(&body));
         }
         self.recording.messages.push(Message { passage: envelope, at: now, kind, dropped });
         let index = index as u32;
@@ -374,6 +381,7 @@ impl Observer for Recorder {
         }
         if let Some(timeline) = &mut self.timeline {
             timeline.see(now, event);
+            self.segment = self.connections.see(event);
         }
         self.recording.states.last.see(event);
         let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
@@ -428,6 +436,7 @@ impl Observer for Recorder {
                 self.recording.lost_files.insert(self.recording.lives.len() - 1, (*text).to_owned());
             }
             TraceEvent::Asks(..)
+            | TraceEvent::Packet { .. }
             | TraceEvent::Stall { .. }
             | TraceEvent::Sync { .. }
             | TraceEvent::Synced { .. } => {}

@@ -3,7 +3,7 @@
 use super::causes::{Origin, find_origins};
 use super::contrast::{Contrast, FEW};
 use super::event_kind::{EventKind, has_digit, words};
-use super::identifiers::find_owners;
+use super::identifiers::{find_owners, find_request_ids};
 use super::labels::{Content, Labeller};
 use super::mentions::{Written, find_mentions, may_contain};
 use super::repeats::{Series, find_series};
@@ -72,6 +72,8 @@ pub(super) struct Analysis<'a> {
     /// The followed values, as they appear in labels.
     pub(super) values: Vec<String>,
     pub(super) requests: Vec<Request>,
+    /// The values such as "order-38" that only one request has, each with its index in `requests`.
+    pub(super) request_ids: IndexMap<&'a str, usize>,
     /// The faults, by their index in the schedule.
     pub(super) faults: IndexMap<usize, FaultPeriod<'a>>,
     /// The positions at which each node starts, stops or pauses.
@@ -129,7 +131,10 @@ impl<'a> Analysis<'a> {
         let mut analysis = Analysis {
             focus,
             entries,
-            full_at: timeline.full_at.filter(|at| focus.until.is_none_or(|until| *at <= until)),
+            full_at: timeline
+                .full_at
+                .or(timeline.transfers.full_at())
+                .filter(|at| focus.until.is_none_or(|until| *at <= until)),
             is_whole: timeline.discarded.messages == 0,
             cluster: find_cluster(&timeline.entries),
             faults: find_faults(entries),
@@ -143,16 +148,18 @@ impl<'a> Analysis<'a> {
             total: timeline.discarded,
             holders: IndexMap::default(),
             owners: find_owners(entries, &texts, &origins),
+            request_ids: find_request_ids(entries, &requests),
             values,
             requests,
             texts,
             origins,
             chains,
         };
-        let Analysis { texts, triggers, contrast, .. } = &analysis;
-        analysis.series = find_series(entries, texts, triggers, &contrast.novelties, &|position| {
-            analysis.request_behind(position)
-        });
+        let Analysis { texts, triggers, contrast, request_ids, .. } = &analysis;
+        analysis.series =
+            find_series(entries, texts, request_ids, triggers, &contrast.novelties, &|position| {
+                analysis.request_behind(position)
+            });
         for (position, Entry { event, .. }) in entries.iter().enumerate() {
             analysis.total.add(event, 1);
             let receiver = match *event {
@@ -281,6 +288,27 @@ impl<'a> Analysis<'a> {
             _ if is_paused => LaneState::Paused,
             _ => LaneState::Up,
         }
+    }
+
+    /// Returns the position at which a node first goes down after `time`.
+    pub(super) fn next_outage(&self, node: NodeId, time: Time) -> Option<usize> {
+        let lives = self.lives.get(&node)?;
+        let later = &lives[lives.partition_point(|(position, _)| self.entries[*position].at <= time)..];
+        later
+            .iter()
+            .find(|(_, life)| matches!(life, Life::Crashes | Life::LosesDisk))
+            .map(|(position, _)| *position)
+    }
+
+    /// Returns whether a later crash loses data of the file on which a node operates at `position`. Files in /var/log do not count.
+    pub(super) fn is_lost_later(&self, node: NodeId, position: usize) -> bool {
+        let words = self.entries[position].body.split([' ', ',']);
+        let paths = words.filter(|word| word.contains('/') && !word.starts_with("/var/log/"));
+        self.lives.get(&node).into_iter().flatten().any(|(later, life)| {
+            *later > position
+                && *life == Life::LosesWrites
+                && paths.clone().any(|path| self.entries[*later].body.contains(path))
+        })
     }
 
     /// Returns the position at which a node that stops or pauses at `position` runs again.

@@ -84,6 +84,11 @@ fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
             {
                 continue;
             }
+            Event::Note(node, Note::File { logs: true, syncs: false, fails: false, .. })
+                if !analysis.is_lost_later(node, position) =>
+            {
+                continue;
+            }
             Event::Note(node, note) => (Subject::Note(node, note, *series), vec![node]),
             Event::Message(envelope, fate) => {
                 // In real time, the copies are sent a few microseconds apart.

@@ -3,9 +3,11 @@
 //! The rules of a stage take turns. The first two stages each leave a third of the free rows at first, so that neither crowds out the other.
 
 use super::analysis::Analysis;
-use super::candidates::Candidate;
+use super::candidates::{Candidate, Subject};
+use super::flows::steps::Steps;
 use super::rows::count_rows;
 use super::rules::Proposals;
+use super::timeline::Note;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 
@@ -13,11 +15,14 @@ use crate::base::id::NodeId;
 const ROWS_FOR_ALL: usize = 40;
 /// A stage ends when this many candidates have not fitted. One that shares a row may still fit when others do not.
 const MAX_MISFITS: usize = 24;
+/// Maximum number of rows for one kind of operation on one file. Many servers write periodically.
+const MAX_EQUAL_FILE_ROWS: usize = 3;
 /// In a cluster of up to this many nodes, any node may have a lane. Larger ones get one more lane than this.
 pub(super) const SMALL_CLUSTER: usize = 5;
 
-struct Choice<'a> {
+struct Choice<'a, 's> {
     analysis: &'a Analysis<'a>,
+    steps: &'s Steps<'s>,
     chosen: IndexMap<usize, &'a Candidate>,
     lanes: IndexSet<NodeId>,
     max_lanes: usize,
@@ -26,6 +31,7 @@ struct Choice<'a> {
 /// Returns the cited operations, and as many other candidates as fit into `max_rows`.
 pub(super) fn choose<'a>(
     analysis: &'a Analysis<'a>,
+    steps: &Steps<'_>,
     proposals: &Proposals<'a>,
     max_rows: usize,
 ) -> Vec<&'a Candidate> {
@@ -33,6 +39,7 @@ pub(super) fn choose<'a>(
     let shows_all = max_rows >= ROWS_FOR_ALL;
     let mut choice = Choice {
         analysis,
+        steps,
         chosen: cited.iter().map(|candidate| (candidate.position, *candidate)).collect(),
         lanes: cited
             .iter()
@@ -53,9 +60,19 @@ pub(super) fn choose<'a>(
     choice.chosen.into_values().collect()
 }
 
-impl<'a> Choice<'a> {
+impl<'a> Choice<'a, '_> {
     fn count_rows(&self) -> usize {
-        count_rows(self.analysis, &Vec::from_iter(self.chosen.values().copied()))
+        count_rows(self.analysis, self.steps, &Vec::from_iter(self.chosen.values().copied()))
+    }
+
+    fn has_enough_like(&self, candidate: &Candidate) -> bool {
+        let to_key = |candidate: &Candidate| match candidate.subject {
+            Subject::Note(node, Note::File { kind, .. }, _) => Some((node, kind)),
+            _ => None,
+        };
+        let key = to_key(candidate);
+        key.is_some()
+            && self.chosen.values().filter(|other| to_key(other) == key).count() >= MAX_EQUAL_FILE_ROWS
     }
 
     fn take(&mut self, candidates: &[&'a Candidate], max_rows: usize) {
@@ -63,7 +80,10 @@ impl<'a> Choice<'a> {
         for candidate in candidates {
             let new_lanes = candidate.nodes.iter().filter(|node| !self.lanes.contains(*node)).count();
             let has_lanes = new_lanes == 0 || self.lanes.len() + new_lanes <= self.max_lanes;
-            if !has_lanes || self.chosen.insert(candidate.position, candidate).is_some() {
+            if !has_lanes
+                || self.has_enough_like(candidate)
+                || self.chosen.insert(candidate.position, candidate).is_some()
+            {
                 continue;
             }
             if self.count_rows() <= max_rows {

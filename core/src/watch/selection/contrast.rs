@@ -124,6 +124,10 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
                 starts.push(Start { node, is_restart, lines: Vec::new() });
             }
             Event::Ends { node, outcome: Outcome::Ok, .. } => _ = starting.swap_remove(&node),
+            // A request at time 0 follows the first start.
+            Event::Arrives { node, .. } if starting.get(&node).is_some_and(|(_, end)| at == end) => {
+                starting.swap_remove(&node);
+            }
             Event::Note(node, Note::Log) => {
                 if let Some((index, _)) = starting.get(&node).filter(|(_, end)| at <= end) {
                     starts[*index].lines.push(position);

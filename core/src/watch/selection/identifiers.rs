@@ -3,7 +3,9 @@
 //! An identifier ties an event to its request more surely than time does: a retry or an expiry follows a timer, and the messages of two
 //! requests can arrive in the same instant.
 
+use super::analysis::Request;
 use super::causes::Origin;
+use super::event_kind::has_digit;
 use super::texts::Texts;
 use super::timeline::{Entry, Event};
 use crate::base::hash::{IndexMap, hash_of};
@@ -12,6 +14,35 @@ use crate::base::hash::{IndexMap, hash_of};
 const MAX_PER_TEXT: usize = 16;
 /// A token in more events than this names something that outlives a request, such as a session or a ballot.
 const MAX_USES: usize = 100;
+
+/// A number needs this many digits to identify a request.
+const MIN_ID_DIGITS: usize = 4;
+
+/// Iterates over the words with a digit, such as "7" or "order-38". A word such as "lock-id38" also gives its part "id38".
+pub(super) fn find_values(text: &str) -> impl Iterator<Item = &str> {
+    let words =
+        text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_').filter(|word| has_digit(word));
+    words.flat_map(|word| {
+        let parts = word
+            .split(['-', '_'])
+            .filter(move |part| *part != word && has_digit(part) && part.starts_with(char::is_alphabetic));
+        [word].into_iter().chain(parts)
+    })
+}
+
+/// Returns the values that only one request has, and that are no small numbers, each with the index of that request.
+pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -> IndexMap<&'a str, usize> {
+    let mut owners: IndexMap<&str, Option<usize>> = IndexMap::default();
+    for (index, request) in requests.iter().enumerate() {
+        let values = find_values(&entries[request.invoke].body);
+        for value in
+            values.filter(|value| value.len() >= MIN_ID_DIGITS || value.contains(char::is_alphabetic))
+        {
+            owners.entry(value).or_insert(Some(index)).take_if(|owner| *owner != index);
+        }
+    }
+    owners.into_iter().filter_map(|(value, owner)| Some((value, owner?))).collect()
+}
 
 /// Returns the hashes of the tokens that have a letter and several groups of digits, and are not a quantity such as "2.5ms".
 pub(super) fn find_identifiers(text: &str) -> Vec<u64> {

@@ -83,7 +83,9 @@ impl Labeller<'_> {
     pub(super) fn label(self, body: &str) -> (Label, Content) {
         match serde_json::from_str::<Fields<'_>>(body) {
             Ok(fields) if fields.contains_key("packet_header") => self.label_packet(&fields),
-            Ok(fields) => (self.label_object(&fields, 0), Content::Readable),
+            Ok(fields) => {
+                (label_http(&fields).unwrap_or_else(|| self.label_object(&fields, 0)), Content::Readable)
+            }
             Err(_) => (Label::plain(self.field(body, 0)), Content::Readable),
         }
     }
@@ -312,6 +314,23 @@ impl Labeller<'_> {
             None => Label::plain(text),
         }
     }
+}
+
+pub(super) fn is_http_request(body: &str) -> bool {
+    serde_json::from_str::<Fields<'_>>(body).is_ok_and(|fields| label_http(&fields).is_some())
+}
+
+/// Labels a request or a response of the built-in HTTP client.
+fn label_http(fields: &Fields<'_>) -> Option<Label> {
+    let string = |key: &str| as_string(fields.get(key)?.get());
+    let head = match string("type")?.as_str() {
+        "http_ok" => fields.get("status")?.get().to_owned(),
+        kind => {
+            format!("{} {}", string("method").filter(|method| kind.starts_with(method))?, string("path")?)
+        }
+    };
+    let body = string("body").filter(|body| !body.trim().is_empty());
+    Some(Label { head: short_text(&head), fields: Vec::from_iter(body.map(|body| short_text(body.trim()))) })
 }
 
 fn as_string(json: &str) -> Option<String> {

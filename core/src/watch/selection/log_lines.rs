@@ -33,6 +33,17 @@ pub(super) fn is_noise(line: &str) -> bool {
     is_indented || (line.contains('{') && words(line).any(|word| word == "type" || word == "msg_id"))
 }
 
+/// Returns whether a line only records a request of HTTP, as those of an access log do.
+pub(super) fn is_about_access(line: &str) -> bool {
+    line.contains(" HTTP/1.") && !is_loud(line)
+}
+
+/// Returns whether a client program has written a line. The log of its node has it after a name such as "c3: ".
+pub(super) fn is_of_client(line: &str) -> bool {
+    let number = line.strip_prefix('c').and_then(|rest| rest.split_once(": "));
+    number.is_some_and(|(number, _)| number.parse::<u32>().is_ok())
+}
+
 /// Returns a line without its timestamp, its node's name and a level below "warning". The result is safe to print.
 pub(super) fn without_prefix(line: &str, node: NodeId) -> String {
     let text = from_json(line).unwrap_or_else(|| from_words(line, &node.to_string()));
@@ -77,6 +88,7 @@ fn from_words(line: &str, node: &str) -> String {
         let is_part_of_date = clock.is_some_and(|clock| index < clock) && is_date_part(text);
         let is_time = is_clock(value(&TIME_KEYS).unwrap_or(text))
             || is_part_of_date
+            || (text == "UTC" && clock.is_some_and(|clock| index == clock + 1))
             || (is_leading && is_seconds(value(&TIME_KEYS).or(value(&["t"])).unwrap_or(text)));
         let is_own_name = value(&["node", "id"]).unwrap_or(text) == node;
         // As in "I | text".

@@ -2,13 +2,15 @@
 //!
 //! A *stream* is what one node says with one template, to one receiver, with one fate. An event repeats the previous one of its stream
 //! if it follows at the usual pace, and differs only in numbers that change nearly every time, such as a sequence number.
+//! Events with the ids of different requests are never in one stream.
 
 use super::contrast::Novelty;
 use super::event_kind::EventKind;
+use super::identifiers::find_values;
 use super::labels::Content;
 use super::texts::{Text, Texts};
 use super::timeline::{Entry, Event, Fate, Life, Note};
-use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 
@@ -36,6 +38,8 @@ struct Stream {
     node: NodeId,
     receiver: Option<(NodeId, bool)>,
     template: EventKind,
+    /// The hash of the ids of requests that its events have.
+    ids: u64,
 }
 
 /// Returns all series in order of position. `request_behind` returns the request that an event serves: such an event begins a series.
@@ -43,6 +47,7 @@ struct Stream {
 pub(super) fn find_series(
     entries: &[Entry],
     texts: &Texts,
+    request_ids: &IndexMap<&str, usize>,
     triggers: &IndexSet<usize>,
     novelties: &[Option<Novelty>],
     request_behind: &dyn Fn(usize) -> Option<usize>,
@@ -68,7 +73,11 @@ pub(super) fn find_series(
             }
             _ => continue,
         };
-        streams.entry(Stream { node, receiver, template }).or_default().push(position);
+        let label = &texts.at(position).label;
+        let values = label.fields.iter().chain([&label.head]).flat_map(|text| find_values(text));
+        let ids =
+            values.filter(|value| request_ids.contains_key(*value)).fold(0, |hash, id| hash_of(&(hash, id)));
+        streams.entry(Stream { node, receiver, template, ids }).or_default().push(position);
     }
     for (stream, positions) in &streams {
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);

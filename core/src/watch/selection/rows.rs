@@ -8,7 +8,10 @@ use super::candidates::{Candidate, Subject};
 use super::choice::SMALL_CLUSTER;
 use super::contrast::Novelty;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
-use super::labels::{Label, Labeller};
+use super::flows::steps::Steps;
+use super::flows::{CHECK_LANE, CLIENT_LANE, name_lane};
+use super::labels::{Label, Labeller, is_http_request};
+use super::log_lines::is_of_client;
 use super::repeats::Series;
 use super::timeline::{Event, Fate, Life, Note, Outcome};
 use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
@@ -34,34 +37,28 @@ const MAX_REQUEST_CHARS: usize = 200;
 #[derive(Clone, Copy)]
 struct Item<'a> {
     position: usize,
-    /// The position at which it is shown. A response that has outlived its node stands before the crash.
-    place: usize,
     candidate: &'a Candidate,
 }
 
 /// Returns the number of rows that the candidates need.
-pub(super) fn count_rows(analysis: &Analysis<'_>, chosen: &[&Candidate]) -> usize {
-    group(analysis, chosen).len()
+pub(super) fn count_rows(analysis: &Analysis<'_>, steps: &Steps<'_>, chosen: &[&Candidate]) -> usize {
+    group(analysis, steps, chosen).len()
 }
 
 /// Returns the items of each row.
-fn group<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
+fn group<'a>(analysis: &Analysis<'_>, steps: &Steps<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
     let mut items = Vec::new();
     for candidate in chosen {
-        items.push(Item { position: candidate.position, place: candidate.position, candidate });
+        items.push(Item { position: candidate.position, candidate });
         if let Subject::Request(index) = candidate.subject {
-            let Request { invoke, end, .. } = analysis.requests[index];
-            items.extend(end.map(|end| Item {
-                position: end,
-                place: place_of_outcome(analysis, end).max(invoke),
-                candidate,
-            }));
+            items.extend(analysis.requests[index].end.map(|position| Item { position, candidate }));
         }
     }
-    items.sort_by_key(|item| (item.place, item.position));
+    items.retain(|item| !steps.replaced.contains(&item.position));
+    items.sort_by_key(|item| item.position);
     for index in 1..items.len() {
         if is_immediate_answer(analysis, items[index]) {
-            // The messages that the same handler sent are not causes of the answer.
+            // The handler has answered before the messages that it sent have arrived.
             let is_message = |item: &&Item<'_>| matches!(item.candidate.subject, Subject::Messages(_));
             let messages = items[..index].iter().rev().take_while(is_message).count();
             items[index - messages..=index].rotate_right(1);
@@ -69,25 +66,15 @@ fn group<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<
     }
     let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
     for item in items {
+        let is_after_step = |row: &[Item<'_>]| {
+            steps.list.iter().any(|step| row[0].position < step.place && step.place <= item.position)
+        };
         match rows.last_mut() {
-            Some(row) if joins(analysis, row, item) => row.push(item),
+            Some(row) if joins(analysis, row, item) && !is_after_step(row) => row.push(item),
             Some(_) | None => rows.push(vec![item]),
         }
     }
     rows
-}
-
-/// Returns the position before the crash of a node, if its response was on the way then. Otherwise returns `end`.
-fn place_of_outcome(analysis: &Analysis<'_>, end: usize) -> usize {
-    let Analysis { entries, lives, usual_latency, .. } = analysis;
-    let Event::Ends { node, outcome: Outcome::Ok, .. } = entries[end].event else { return end };
-    let mut earlier = lives.get(&node).into_iter().flatten().rev().filter(|(position, _)| *position < end);
-    match earlier.find(|(_, life)| matches!(life, Life::Crashes | Life::Restarts)) {
-        Some((crash, Life::Crashes)) if entries[end].at.since(entries[*crash].at) <= *usual_latency => {
-            crash - 1
-        }
-        Some(_) | None => end,
-    }
 }
 
 /// Returns whether an item is an answer that its node gave at once. The wrong answer does not count, because it ends the diagram.
@@ -149,28 +136,41 @@ fn message(analysis: &Analysis<'_>, position: usize) -> (Envelope, Fate) {
     }
 }
 
-/// Returns the rows of the candidates. If there are fewer than `max_rows`, long gaps of time get a row, too.
-pub(super) fn to_selection(analysis: &Analysis<'_>, chosen: &[&Candidate], max_rows: usize) -> Selection {
-    let groups = group(analysis, chosen);
-    let times: Vec<Time> = groups.iter().map(|row| analysis.entries[row[0].place].at).collect();
-    let mut writer = RowWriter::new(analysis, chosen, &times);
+/// Returns the rows of the steps and the candidates. If there are fewer than `max_rows`, long gaps of time get a row, too.
+pub(super) fn to_selection(
+    analysis: &Analysis<'_>,
+    mut steps: Steps<'_>,
+    chosen: &[&Candidate],
+    max_rows: usize,
+) -> Selection {
+    let groups = group(analysis, &steps, chosen);
+    steps.join_responses(&Vec::from_iter(groups.iter().map(|items| items[0].position)));
+    let mut times: Vec<Time> = groups.iter().map(|items| analysis.entries[items[0].position].at).collect();
+    times.extend(steps.list.iter().map(|step| step.at));
+    times.sort_unstable();
+    let mut writer = RowWriter::new(analysis, &steps, chosen, &times);
+
     let whole = times.last().map_or(Span::ZERO, |last| last.since(times[0]));
-    let mut spare_rows = max_rows.saturating_sub(groups.len());
+    let mut spare_rows = max_rows.saturating_sub(times.len());
     let mut rows: Vec<Row> = Vec::new();
-    let mut previous: Option<usize> = None;
-    for items in &groups {
-        let first = items[0].place;
-        if let Some(previous) = previous.filter(|_| spare_rows > 0) {
-            let gap = analysis.entries[first].at.since(analysis.entries[previous].at);
-            if gap >= MIN_GAP && gap.as_nanos() >= whole.as_nanos() / 3 {
-                rows.push(writer.gap(previous, first, gap));
-                spare_rows -= 1;
-            }
+    let mut previous: Option<(usize, Time)> = None;
+    for PlacedRow { row, first, last, until } in writer.merge(&groups) {
+        if let Some((position, at)) = previous
+            && let gap = row.at.since(at)
+            && spare_rows > 0
+            && gap >= MIN_GAP
+            && gap.as_nanos() >= whole.as_nanos() / 3
+        {
+            rows.push(Row { at, ..writer.gap(position, first, gap) });
+            spare_rows -= 1;
         }
-        rows.push(writer.row(items));
-        previous = items.last().map(|item| item.place);
+        rows.push(row);
+        previous = Some((last, until));
     }
-    rows.extend(writer.problem().filter(|_| !groups.is_empty()));
+    if !rows.is_empty() {
+        rows.extend(writer.problem());
+    }
+
     let mut latest = String::new();
     for row in rows.iter_mut().filter(|row| row.shape != Shape::Gap) {
         let time = writer.format.format(row.at);
@@ -178,11 +178,26 @@ pub(super) fn to_selection(analysis: &Analysis<'_>, chosen: &[&Candidate], max_r
             (row.time, latest) = (time.clone(), time);
         }
     }
-    Selection { omitted: writer.describe_omitted(), lanes: writer.lanes, rows }
+    Selection {
+        omitted: writer.describe_omitted(),
+        names: writer.lanes.iter().copied().map(name_lane).collect(),
+        has_clients: steps.flows.has_clients,
+        lanes: writer.lanes,
+        rows,
+    }
+}
+
+/// A row with the positions of its first and its last event, and the time of the last one.
+struct PlacedRow {
+    row: Row,
+    first: usize,
+    last: usize,
+    until: Time,
 }
 
 struct RowWriter<'a> {
     analysis: &'a Analysis<'a>,
+    steps: &'a Steps<'a>,
     lanes: Vec<NodeId>,
     format: TimeFormat,
     /// The positions of the chosen candidates.
@@ -195,7 +210,12 @@ struct RowWriter<'a> {
 }
 
 impl<'a> RowWriter<'a> {
-    fn new(analysis: &'a Analysis<'a>, chosen: &[&Candidate], times: &[Time]) -> RowWriter<'a> {
+    fn new(
+        analysis: &'a Analysis<'a>,
+        steps: &'a Steps<'a>,
+        chosen: &[&Candidate],
+        times: &[Time],
+    ) -> RowWriter<'a> {
         let mut lanes: IndexSet<NodeId> =
             chosen.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
         let mut clients = IndexSet::default();
@@ -212,19 +232,60 @@ impl<'a> RowWriter<'a> {
             lanes.extend(&analysis.cluster);
         }
         lanes.extend(analysis.focus.problem.as_ref().and(analysis.focus.nodes.first()));
-        lanes.sort_unstable();
+        lanes.extend(steps.list_lanes());
+        lanes.extend((steps.flows.has_clients && !clients.is_empty()).then_some(CLIENT_LANE));
+        let mut lanes = Vec::from_iter(lanes);
+        lanes.sort_by_cached_key(|lane| steps.rank_lane(*lane));
         // The order of the rows tells apart what happens within a millisecond.
         let to_millis =
             |time: &Time| Time::from_nanos(time.as_nanos().saturating_add(500_000) / 1_000_000 * 1_000_000);
         RowWriter {
             analysis,
-            lanes: Vec::from_iter(lanes),
+            steps,
+            lanes,
             format: TimeFormat::telling_apart(times.iter().map(to_millis)),
             positions: chosen.iter().map(|candidate| candidate.position).collect(),
             names_clients: clients.len() > 1 && analysis.values.is_empty(),
             wording: find_wording(&analysis.focus.cited),
-            shown: Tally::default(),
+            shown: Tally {
+                requests: steps
+                    .requests
+                    .iter()
+                    .filter(|index| steps.replaced.contains(&analysis.requests[**index].invoke))
+                    .count(),
+                messages: steps.count_messages(),
+                ..Tally::default()
+            },
         }
+    }
+
+    /// Returns the rows of the groups and of the steps, in the order of the run.
+    fn merge(&mut self, groups: &[Vec<Item<'_>>]) -> Vec<PlacedRow> {
+        let mut rows = Vec::new();
+        let mut steps = self.steps.list.iter().peekable();
+        for items in groups.iter().map(Some).chain([None]) {
+            while let Some(step) =
+                steps.next_if(|step| items.is_none_or(|items| step.place <= items[0].position))
+            {
+                let last = step.place.saturating_sub(1);
+                let row = Row { states: self.states_at(last), ..self.steps.to_row(step, self.format) };
+                rows.push(PlacedRow { row, first: step.place, last, until: step.at });
+            }
+            if let Some(items) = items {
+                let last = items[items.len() - 1].position;
+                rows.push(PlacedRow {
+                    row: self.row(items),
+                    first: items[0].position,
+                    last,
+                    until: self.analysis.entries[last].at,
+                });
+            }
+        }
+        rows
+    }
+
+    fn states_at(&self, position: usize) -> Vec<LaneState> {
+        self.lanes.iter().map(|node| self.analysis.state_at(*node, position)).collect()
     }
 
     fn time(&self, position: usize) -> String {
@@ -240,7 +301,7 @@ impl<'a> RowWriter<'a> {
             remark: remarks.join(", "),
             operation: None,
             is_offending: false,
-            states: self.lanes.iter().map(|node| self.analysis.state_at(*node, position)).collect(),
+            states: self.states_at(position),
         }
     }
 
@@ -263,7 +324,13 @@ impl<'a> RowWriter<'a> {
             (Some(ProblemKind::Panic), [node]) => (Mark::Becomes(LaneState::Down), format!("{node} panics")),
             _ => (Mark::Note, printable(problem_title(kind))),
         };
-        let shape = Shape::Marks(mark, Vec::from_iter(focus.nodes.first().copied()));
+        let lane = match focus.nodes.first() {
+            _ if focus.is_check && self.lanes.contains(&CHECK_LANE) => Some(CHECK_LANE),
+            // That is the node of a cited request, and not where the check has run.
+            Some(_) if focus.offending.is_some() => None,
+            node => node.copied(),
+        };
+        let shape = Shape::Marks(mark, Vec::from_iter(lane));
         Some(Row { at, is_offending: true, ..self.new_row(last, shape, Label::plain(text), &[]) })
     }
 
@@ -339,11 +406,25 @@ impl<'a> RowWriter<'a> {
             None => {}
         }
         self.shown.requests += usize::from(has_request);
-        let nodes = Vec::from_iter(entries[position].event.actor());
         Row {
             operation: Some(request.operation),
             is_offending: request.role == Role::Offending && end == request.end,
-            ..self.new_row(items[0].place, Shape::Marks(Mark::Request, nodes), Label::plain(text), &remarks)
+            ..self.new_row(position, self.shape_request(request, position), Label::plain(text), &remarks)
+        }
+    }
+
+    /// Returns how the beginning or the outcome of a request is drawn. An arrow stands for the packets of a client that no step shows.
+    fn shape_request(&self, request: &Request, position: usize) -> Shape {
+        let Analysis { entries, requests, .. } = self.analysis;
+        let event = &entries[position].event;
+        let node = event.actor().unwrap_or(request.node);
+        let is_followed = self.steps.requests.iter().any(|index| requests[*index].invoke == request.invoke);
+        let arrow = |src, dst| Shape::Arrows(vec![Arrow { src, dst, is_dropped: false }]);
+        match event {
+            _ if !self.steps.flows.has_clients => Shape::Marks(Mark::Request, vec![node]),
+            Event::Invoke { .. } if !is_followed => arrow(CLIENT_LANE, node),
+            Event::Ends { outcome: Outcome::Ok, .. } if !is_followed => arrow(node, CLIENT_LANE),
+            _ => Shape::Marks(Mark::Request, vec![CLIENT_LANE]),
         }
     }
 
@@ -356,6 +437,10 @@ impl<'a> RowWriter<'a> {
         match (outcome, cited) {
             (Outcome::TimedOut, _) => "no answer".to_owned(),
             (Outcome::Dropped, _) => format!("not received by {}", request.node),
+            // The built-in HTTP client has no codes of its own.
+            (Outcome::Error(_), _) if is_http_request(&entries[request.invoke].body) => {
+                texts.at(end).label.to_string()
+            }
             // A program's own words for an error may name the cause.
             (Outcome::Error(code), _) if !body.is_empty() => format!("error {code}, {}", texts.at(end).label),
             (Outcome::Error(code), None) => format!("error {code}"),
@@ -496,7 +581,10 @@ impl<'a> RowWriter<'a> {
         let mut nodes = IndexSet::default();
         for item in items {
             if let Subject::Note(node, _, series) = item.candidate.subject {
-                nodes.insert(node);
+                let is_of_client = note == Note::Log
+                    && is_of_client(&entries[item.position].body)
+                    && self.lanes.contains(&CLIENT_LANE);
+                nodes.insert(if is_of_client { CLIENT_LANE } else { node });
                 self.shown.add(&entries[item.position].event, series.count);
             }
         }
@@ -551,7 +639,7 @@ impl<'a> RowWriter<'a> {
             for copy in copies {
                 let (Envelope { src, dst, .. }, fate) = message(analysis, copy.position);
                 self.shown.messages += copy.count;
-                if self.lanes.binary_search(&dst).is_err() {
+                if !self.lanes.contains(&dst) {
                     others += 1;
                     others_dropped += u64::from(fate != Fate::Delivered);
                     continue;
@@ -605,7 +693,8 @@ impl<'a> RowWriter<'a> {
         if let Some(at) = analysis.full_at {
             text += &format!("; the run is too long to keep its messages after {}", self.format.format(at));
         }
-        if text.is_empty() { text } else { format!("not shown: {text}") }
+        let omitted = (!text.is_empty()).then(|| format!("not shown: {text}"));
+        Vec::from_iter(omitted.into_iter().chain(self.steps.flows.advise_on_encryption())).join("; ")
     }
 }
 
@@ -614,7 +703,7 @@ fn is_fault(life: Life) -> bool {
 }
 
 /// Says why a message did not arrive. `None` if it did.
-fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
+pub(super) fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
     Some(match fate {
         Fate::Delivered => return None,
         Fate::Unsent(failure) => failure.describe().to_owned(),

@@ -26,6 +26,7 @@ const MAX_SEARCHED: usize = 200;
 
 type List<'a> = Vec<&'a Candidate>;
 
+#[derive(Clone)]
 pub(super) struct Proposals<'a> {
     /// The requests that prove the problem.
     pub(super) cited: List<'a>,
@@ -104,8 +105,10 @@ struct Rules<'a> {
 impl<'a> Rules<'a> {
     fn new(analysis: &'a Analysis<'a>, all: &'a [Candidate]) -> Rules<'a> {
         // A write is usually lost soon after it was made, however long it takes a final read to show that.
-        let is_anchor =
-            |request: &&Request| request.cited.is_some_and(|cited| !analysis.focus.cited[cited].is_final);
+        let is_anchor = |request: &&Request| {
+            request.role >= Role::Cited
+                && request.cited.is_none_or(|cited| !analysis.focus.cited[cited].is_final)
+        };
         let anchors = analysis.requests.iter().filter(is_anchor).chain(analysis.first_unanswered());
         let mut anchors: Vec<usize> = anchors.flat_map(Request::positions).collect();
         if anchors.is_empty() {

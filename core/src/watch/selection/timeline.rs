@@ -1,21 +1,24 @@
 //! The observer that keeps the events from which a diagram is selected.
 //!
-//! It only copies: bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
+//! It only copies, and reads TCP connections: other bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
 //! the history of a run. Messages and log lines are kept up to a limit.
 
 use super::contrast::{FEW, find_starts};
 use super::event_kind::EventKind;
+use super::transfers::{Passage, Transfers};
 use super::{Focus, Tally};
+use crate::base::hash::IndexSet;
 use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::node::service::Service;
-use crate::node::wire::{Payload, SendFailure};
+use crate::node::wire::{JsonBody, Payload, SendFailure};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
-use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, TraceEvent};
+use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::{describe_stall, describe_wait};
+use crate::watch::log_files::is_log_file;
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
@@ -31,6 +34,7 @@ const MAX_ERROR_CHARS: usize = 200;
 #[derive(Clone, Debug, Default)]
 pub struct Timeline {
     pub(super) entries: Vec<Entry>,
+    pub(super) transfers: Transfers,
     /// The messages and log lines that were not kept.
     pub(super) discarded: Tally,
     /// The time of the first message or note that was not kept, if all later ones were not kept either.
@@ -47,6 +51,11 @@ pub struct Timeline {
     pin_next: usize,
     /// The path of the latest file operation.
     last_path: String,
+    /// The number of events so far.
+    serial: u64,
+    down_nodes: IndexSet<NodeId>,
+    /// The time and the node of the latest log line.
+    last_line: Option<(Time, NodeId)>,
 }
 
 /// A number of messages and notes, and the length of their bodies.
@@ -70,6 +79,8 @@ impl Usage {
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     pub(super) at: Time,
+    /// The number of the event in the run.
+    pub(super) serial: u64,
     pub(super) event: Event,
     /// JSON, or the text of a log line or an error.
     pub(super) body: Box<str>,
@@ -147,6 +158,8 @@ pub(super) enum Note {
         kind: EventKind,
         syncs: bool,
         fails: bool,
+        /// Whether it writes lines that are also in the log of the node.
+        logs: bool,
     },
     /// Threads wait from now until the end of the run.
     Waits,
@@ -182,6 +195,11 @@ impl Timeline {
         self.full_at.is_none()
     }
 
+    /// Returns whether client programs have used TCP.
+    pub fn has_clients(&self) -> bool {
+        self.transfers.list.iter().any(|(passage, _)| matches!(passage.src, PacketHost::Client(_)))
+    }
+
     pub(crate) fn set_passing_run(&mut self, run: Timeline) {
         self.passing_run = run.entries;
     }
@@ -199,7 +217,12 @@ impl Timeline {
     }
 
     fn push(&mut self, at: Time, event: Event) {
-        self.entries.push(Entry { at, event, body: Box::default(), is_pinned: false });
+        match event {
+            Event::Life(node, Life::Crashes | Life::LosesDisk) => _ = self.down_nodes.insert(node),
+            Event::Life(node, Life::Starts | Life::Restarts) => _ = self.down_nodes.swap_remove(&node),
+            _ => {}
+        }
+        self.entries.push(Entry { at, serial: self.serial, event, body: Box::default(), is_pinned: false });
     }
 
     fn push_operation(&mut self, at: Time, operation: usize, event: Event, body: &dyn Fn() -> String) {
@@ -215,7 +238,7 @@ impl Timeline {
         if !has_room && self.focus.is_none() {
             self.full_at.get_or_insert(at);
         }
-        self.entries.push(Entry { at, event, body: body.into(), is_pinned: false });
+        self.entries.push(Entry { at, serial: self.serial, event, body: body.into(), is_pinned: false });
     }
 
     fn push_traffic(&mut self, at: Time, event: Event, body: Result<&dyn Payload, &str>) {
@@ -235,7 +258,23 @@ impl Timeline {
         if is_pinned {
             self.pinned.add(&body);
         }
-        self.entries.push(Entry { at, event, body: body.into(), is_pinned });
+        self.entries.push(Entry { at, serial: self.serial, event, body: body.into(), is_pinned });
+    }
+
+    fn push_message(&mut self, at: Time, envelope: Envelope, fate: Fate, message: &dyn Payload) {
+        let event = Event::Message(envelope, fate);
+        // The messages of Rust nodes know their type, and are no packets.
+        if message.type_name().is_none() {
+            let [src, dst] = [envelope.src, envelope.dst].map(PacketHost::Node);
+            let passage = Passage { src, dst, sent: envelope.sent, at, serial: self.serial, fate };
+            let body = message.body();
+            if let Some(body) =
+                self.transfers.add(passage, &body).and_then(|segment| segment.to_readable_body(&body))
+            {
+                return self.push_traffic(at, event, Ok(&JsonBody::new(body)));
+            }
+        }
+        self.push_traffic(at, event, Ok(message));
     }
 
     fn push_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) {
@@ -256,8 +295,11 @@ impl Timeline {
             return;
         }
         let syncs = matches!(operation.call, FileCall::Sync | FileCall::SyncFolder | FileCall::SyncAll);
+        let logs = self.last_line == Some((now, node))
+            && matches!(operation.call, FileCall::Create | FileCall::Write)
+            && is_log_file(&operation.path);
         let note =
-            Note::File { kind: EventKind::of_file(operation), syncs, fails: operation.error.is_some() };
+            Note::File { kind: EventKind::of_file(operation), syncs, fails: operation.error.is_some(), logs };
         self.push_traffic(now, Event::Note(node, note), Err(&operation.to_string()));
     }
 
@@ -282,6 +324,7 @@ impl Observer for Timeline {
         if is_too_late && !matches!(event, TraceEvent::Wait { .. }) {
             return;
         }
+        self.serial += 1;
         let ends = |operation, node, outcome| Event::Ends { operation, node, outcome };
         match *event {
             TraceEvent::Deviates(_, deviation) => self.push(now, Event::Deviates(Box::new(*deviation))),
@@ -300,7 +343,13 @@ impl Observer for Timeline {
             TraceEvent::WritesLost(node) => self.push(now, Event::Life(node, Life::LosesWrites)),
             TraceEvent::FilesLost(node, text) => {
                 let event = Event::Life(node, Life::LosesWrites);
-                self.entries.push(Entry { at: now, event, body: text.into(), is_pinned: false });
+                self.entries.push(Entry {
+                    at: now,
+                    serial: self.serial,
+                    event,
+                    body: text.into(),
+                    is_pinned: false,
+                });
             }
             TraceEvent::Pause(node) => self.push(now, Event::Life(node, Life::Pauses)),
             TraceEvent::Resume(node) => self.push(now, Event::Life(node, Life::Resumes)),
@@ -327,13 +376,20 @@ impl Observer for Timeline {
                 });
             }
             TraceEvent::Deliver(envelope, message) => {
-                self.push_traffic(now, Event::Message(envelope, Fate::Delivered), Ok(message));
+                self.push_message(now, envelope, Fate::Delivered, message);
+            }
+            TraceEvent::Packet { src, dst, sent, body } => {
+                let is_down = matches!(dst, PacketHost::Node(node) if self.down_nodes.contains(&node));
+                let fate = if is_down { Fate::Dropped(Cause::Down) } else { Fate::Delivered };
+                self.transfers
+                    .add(Passage { src, dst, sent, at: now, serial: self.serial, fate }, &body.body());
             }
             TraceEvent::Drop(envelope, cause, message) => {
                 let fate = message.send_failure().map_or(Fate::Dropped(cause), Fate::Unsent);
-                self.push_traffic(now, Event::Message(envelope, fate), Ok(message));
+                self.push_message(now, envelope, fate, message);
             }
             TraceEvent::Log(node, line) if !line.trim().is_empty() => {
+                self.last_line = Some((now, node));
                 self.push_traffic(now, Event::Note(node, Note::Log), Err(line));
             }
             TraceEvent::Event(node, event) if self.full_at.is_none() && !is_about_values(event) => {
@@ -361,9 +417,16 @@ impl Observer for Timeline {
             TraceEvent::File(node, operation) => self.push_file(now, node, operation),
             TraceEvent::Wait { node, waiter, awaited, since } => {
                 let (at, event) = (since.unwrap_or(now), Event::Note(node, Note::Waits));
-                let entry =
-                    Entry { at, event, body: describe_wait(waiter, awaited, since).into(), is_pinned: true };
-                self.entries.insert(self.entries.partition_point(|entry| entry.at <= at), entry);
+                let position = self.entries.partition_point(|entry| entry.at <= at);
+                let transfers = &self.transfers.list;
+                let next_transfer = transfers.get(transfers.partition_point(|(passage, _)| passage.at <= at));
+                let next_serials = [
+                    self.entries.get(position).map(|next| next.serial),
+                    next_transfer.map(|(next, _)| next.serial),
+                ];
+                let serial = next_serials.into_iter().flatten().fold(self.serial, u64::min).saturating_sub(1);
+                let body = describe_wait(waiter, awaited, since).into();
+                self.entries.insert(position, Entry { at, serial, event, body, is_pinned: true });
             }
             // A timer is known by its effects: they follow no input of their node.
             TraceEvent::Timer(..)

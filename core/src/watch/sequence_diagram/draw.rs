@@ -14,6 +14,8 @@ const MARGIN: usize = 2;
 const MIN_TEXT_WIDTH: usize = 28;
 /// The narrowest width that is respected.
 const MIN_WIDTH: usize = 20;
+/// Minimum distance between lanes, in columns.
+const NARROW_LANE: usize = 4;
 /// The distance between lanes if there is room, in columns.
 const WIDE_LANE: usize = 7;
 /// Maximum distance between lanes whose arrows carry their labels.
@@ -44,7 +46,7 @@ struct Layout<'a> {
     selection: &'a Selection,
     colour: Colour,
     time_width: usize,
-    /// The distance between lanes, or `None` if there is no room for them.
+    /// The distance between lanes with short names, or `None` if there is no room for them.
     pitch: Option<usize>,
     /// Whether the labels of messages stand on their arrows.
     labels_arrows: bool,
@@ -77,10 +79,10 @@ impl<'a> Layout<'a> {
     fn new(selection: &'a Selection, style: DiagramStyle, width: usize) -> Layout<'a> {
         let Selection { lanes, rows, .. } = selection;
         let time_width = (MARGIN + rows.iter().map(|row| row.time.len()).max().unwrap_or(0)).min(width / 2);
-        let name_width = lanes.iter().map(|node| node.to_string().len()).max().unwrap_or(0);
         let room = width - time_width - MARGIN;
-        let text_width =
-            |pitch: usize| room.saturating_sub(pitch * lanes.len().saturating_sub(1) + 1 + MARGIN);
+        let text_width = |pitch: usize| {
+            room.saturating_sub(column_of(selection, lanes.len().saturating_sub(1), pitch) + 1 + MARGIN)
+        };
         let widest = |width: &dyn Fn(&Row) -> usize| rows.iter().map(width).max().unwrap_or(0);
         let label_width = |row: &Row| width_of(&row.label.to_string());
         let has_one_arrow = |row: &Row| matches!(&row.shape, Shape::Arrows(arrows) if arrows.len() == 1 && arrows[0].src != arrows[0].dst);
@@ -91,19 +93,18 @@ impl<'a> Layout<'a> {
             has_one_arrow(row) == matches!(row.shape, Shape::Arrows(_))
                 && (!has_one_arrow(row) || row.label.to_string().is_ascii())
         };
-        let narrowest = (name_width + 1).max(4);
-        let labelled = (on_arrows + 6).max(narrowest);
+        let labelled = on_arrows + 6;
         let labels_arrows = on_arrows > 0
+            && !selection.has_clients
             && labelled <= MAX_LABELLED_LANE
             && text_width(labelled) >= beside.max(MIN_TEXT_WIDTH)
             && rows.iter().all(is_plain);
         let needed = widest(&|row| label_width(row) + width_of(&row.suffix()));
-        let pitch =
-            match (narrowest..=WIDE_LANE.max(narrowest)).rev().find(|pitch| text_width(*pitch) >= needed) {
-                _ if labels_arrows => labelled,
-                Some(pitch) => pitch,
-                None => narrowest,
-            };
+        let pitch = match (NARROW_LANE..=WIDE_LANE).rev().find(|pitch| text_width(*pitch) >= needed) {
+            _ if labels_arrows => labelled,
+            Some(pitch) => pitch,
+            None => NARROW_LANE,
+        };
         let pitch = Some(pitch).filter(|pitch| !lanes.is_empty() && text_width(*pitch) >= MIN_TEXT_WIDTH);
         let text_width = pitch.map_or(room, text_width);
         let row_lines = match style.lines {
@@ -117,12 +118,15 @@ impl<'a> Layout<'a> {
 
     /// Returns the line with the names of the lanes, and with a legend of the marks that need one.
     fn header(&self, has_legend: bool) -> Option<String> {
-        let (Selection { lanes, rows, .. }, pitch) = (self.selection, self.pitch?);
-        let names: String = lanes.iter().map(|node| format!("{:<pitch$}", node.to_string())).collect();
+        let pitch = self.pitch?;
+        let Selection { names, rows, .. } = self.selection;
+        let last_width = names.last().map_or(0, |name| pitch.max(name.len() + 1));
+        let names: String = names.iter().map(|name| format!("{name:<0$} ", pitch - 1)).collect();
         let mut line = format!("{:1$}{2}", "", self.time_width + MARGIN, names.trim_end());
         let has_logs = rows.iter().any(|row| matches!(row.shape, Shape::Marks(Mark::Log, _)));
-        let legend = "  ● client's request  ▪ node's log";
-        if has_legend && has_logs && width_of(legend) + pitch <= self.text_width {
+        let legend =
+            if self.selection.has_clients { "  ▪ log" } else { "  ● client's request  ▪ node's log" };
+        if has_legend && has_logs && width_of(legend) + last_width <= self.text_width {
             line += &self.colour.paint(Ink::Dim, legend);
         }
         Some(line)
@@ -131,7 +135,8 @@ impl<'a> Layout<'a> {
     fn row(&self, index: usize) -> Vec<String> {
         let row = &self.selection.rows[index];
         let suffix = row.suffix();
-        let prefix = if self.pitch.is_some() { String::new() } else { name_nodes(&row.shape) };
+        let prefix =
+            if self.pitch.is_some() { String::new() } else { name_nodes(self.selection, &row.shape) };
         // Wrapping at spaces leaves a part of each line empty.
         let room =
             (self.text_width * self.row_lines * 7 / 8).saturating_sub(width_of(&prefix) + width_of(&suffix));
@@ -151,11 +156,9 @@ impl<'a> Layout<'a> {
             false => {
                 // The row of a crash may say what was lost.
                 let is_crash = matches!(row.shape, Shape::Marks(Mark::Becomes(LaneState::Down), _));
-                wrap(
-                    &text,
-                    self.text_width - MARGIN,
-                    self.row_lines + usize::from(row.is_offending || is_crash),
-                )
+                let is_beside_calls = self.selection.has_clients && matches!(row.shape, Shape::Marks(..));
+                let lines = if is_beside_calls { self.row_lines.min(3) } else { self.row_lines };
+                wrap(&text, self.text_width - MARGIN, lines + usize::from(row.is_offending || is_crash))
             }
         };
         let mut lines = Vec::new();
@@ -179,9 +182,9 @@ impl<'a> Layout<'a> {
     }
 
     fn lane_cells(&self, row: &Row, pitch: usize) -> Vec<char> {
-        let mut cells = vec![' '; (row.states.len() - 1) * pitch + 1];
+        let mut cells = vec![' '; column_of(self.selection, row.states.len() - 1, pitch) + 1];
         for (lane, state) in row.states.iter().enumerate() {
-            cells[lane * pitch] = match state {
+            cells[column_of(self.selection, lane, pitch)] = match state {
                 LaneState::Up if row.shape == Shape::Gap => '┆',
                 LaneState::Up => '│',
                 LaneState::Paused => '┊',
@@ -192,7 +195,7 @@ impl<'a> Layout<'a> {
     }
 
     fn draw_shape(&self, cells: &mut [char], row: &Row, pitch: usize, label: &str) {
-        let column = |node: NodeId| pitch * self.selection.lanes.partition_point(|lane| *lane < node);
+        let column = |node: NodeId| column_of(self.selection, self.selection.lane_of(node), pitch);
         match &row.shape {
             Shape::Fault | Shape::Gap => {}
             Shape::Marks(mark, nodes) => {
@@ -220,6 +223,11 @@ impl<'a> Layout<'a> {
             }
         }
     }
+}
+
+/// Returns the column of a lane. A long name moves the lanes after it.
+fn column_of(selection: &Selection, lane: usize, pitch: usize) -> usize {
+    selection.names[..lane].iter().map(|name| pitch.max(name.len() + 1)).sum()
 }
 
 /// Draws the tail and the head of an arrow between two columns.
@@ -258,11 +266,15 @@ pub const fn symbol(mark: Mark) -> char {
 }
 
 /// Returns what replaces the lanes in front of a row's text, such as "n0 → n1: ".
-fn name_nodes(shape: &Shape) -> String {
+fn name_nodes(selection: &Selection, shape: &Shape) -> String {
     let names = |mut nodes: Vec<NodeId>| {
         nodes.sort_unstable();
         nodes.dedup();
-        NodeSet::from_nodes(nodes)
+        if selection.has_clients {
+            return Vec::from_iter(nodes.iter().map(|node| &*selection.names[selection.lane_of(*node)]))
+                .join(", ");
+        }
+        NodeSet::from_nodes(nodes).to_string()
     };
     match shape {
         Shape::Fault | Shape::Gap | Shape::Marks(Mark::Becomes(_), _) => String::new(),

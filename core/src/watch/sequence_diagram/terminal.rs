@@ -11,7 +11,7 @@ pub(super) const MIN_LINES_FOR_FOOTER: usize = 9;
 pub struct DiagramStyle {
     /// Maximum width, in columns.
     pub width: usize,
-    /// Maximum number of lines, with the names of the lanes and the last line. Only cited operations can exceed it.
+    /// Maximum number of lines, with the names of the lanes and the last line. Only cited operations and their calls can exceed it.
     pub lines: usize,
     /// Whether the text has colours.
     pub colour: Colour,
@@ -34,7 +34,9 @@ impl Default for DiagramStyle {
 
 /// Draws the events that explain a failure. Returns "" if there are none.
 pub fn draw_diagram(timeline: &Timeline, focus: &Focus, style: DiagramStyle) -> String {
-    timeline.with_selector(focus, |select| fit_diagram(select, style))
+    timeline.with_selector(focus, style.lines, |select, lines| {
+        fit_diagram(select, DiagramStyle { lines, ..style })
+    })
 }
 
 fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> String {
@@ -51,6 +53,11 @@ fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> Stri
         if excess == 0 || max_rows == 0 {
             return lines.into_iter().map(|line| line + "\n").collect();
         }
-        max_rows = max_rows.min(selection.rows.len()).saturating_sub(excess.div_ceil(3));
+        max_rows = if selection.has_clients {
+            // The rows of calls are only estimated, so their number says little.
+            max_rows - 1
+        } else {
+            max_rows.min(selection.rows.len()).saturating_sub(excess.div_ceil(3))
+        };
     }
 }

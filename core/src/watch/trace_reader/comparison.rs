@@ -3,7 +3,7 @@
 use serde_json::{Map, Value as Json};
 
 use super::line::TraceLine;
-use crate::watch::trace::{DROP_ANSWER, FILE, LOG, WAIT};
+use crate::watch::trace::{DROP_ANSWER, FILE, LOG, PACKET, WAIT};
 
 /// Returns whether two lines describe the same event, regardless of whitespace and the order of keys.
 ///
@@ -27,7 +27,7 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
 /// Returns whether the line is an [annotation](crate::sim::TraceEvent::is_annotation). Runs are compared without such lines.
 pub fn is_annotation(line: &str) -> bool {
     let has_kind = |kind| serde_json::from_str::<TraceLine<'_>>(line).is_ok_and(|line| line.kind == kind);
-    [LOG, FILE, WAIT].into_iter().any(|kind| line.contains(kind) && has_kind(kind))
+    [LOG, FILE, WAIT, PACKET].into_iter().any(|kind| line.contains(kind) && has_kind(kind))
 }
 
 /// Returns whether the line has a kind of event that the given [engine](crate::sim::ENGINE) version did not yet write to traces.

@@ -17,9 +17,9 @@ use crate::node::unsent::Unsent;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
-use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, TraceEvent};
+use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::Fields;
-use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, FILE, LOG, SIZE, WAIT, cause_name};
+use crate::watch::trace::{BANDWIDTH, CHECKS, DROP_ANSWER, FILE, LOG, PACKET, SIZE, WAIT, cause_name};
 use crate::workload::ReadOrWrite;
 
 /// A line of any kind. Which fields are present depends on the kind.
@@ -210,6 +210,10 @@ impl TraceLine<'_> {
                 let since = self.since_ns.map(Time::from_nanos);
                 TraceEvent::Wait { node: node()?, waiter: &waiter, awaited: &awaited, since }
             }
+            PACKET => {
+                let sent = Time::from_nanos(self.sent_ns?);
+                TraceEvent::Packet { src: parse_host(src?)?, dst: parse_host(dst?)?, sent, body: body()? }
+            }
             _ => return None,
         };
         observer.see(time, &event);
@@ -223,6 +227,13 @@ fn parse_node(name: &str) -> Option<NodeId> {
 
 fn parse_client(name: &str) -> Option<ClientId> {
     name.strip_prefix('c')?.parse().ok().map(ClientId)
+}
+
+fn parse_host(name: &str) -> Option<PacketHost> {
+    if name == CHECKS {
+        return Some(PacketHost::Checks);
+    }
+    parse_client(name).map(PacketHost::Client).or_else(|| parse_node(name).map(PacketHost::Node))
 }
 
 /// Parses the `why` field of a drop. The cause "cut" also needs `fault`, the index of the fault that cut the link.

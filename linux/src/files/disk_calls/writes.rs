@@ -8,7 +8,7 @@ use nix::libc;
 use rumormill_core::sim::FileCall;
 
 use super::{Cursor, DiskCall, Handled, OpenFile, descriptor_link};
-use crate::files::disks::{Inode, SizeChange, SyncTarget};
+use crate::files::disks::{Inode, MAX_LOG_BYTES, SizeChange, SyncTarget};
 use crate::ptrace::arguments::Message;
 use crate::scheduler::caller::Executed;
 use crate::scheduler::long_calls::MAX_TRANSFER_BYTES;
@@ -68,6 +68,7 @@ impl DiskCall<'_, '_> {
             return Ok(Some(fail(libc::ENOSPC)));
         }
         self.disk().note_operation(FileCall::Write, &[&file.path], Some(bytes.end - bytes.start));
+        self.note_log_text(&file, &message, bytes.end - bytes.start);
         let sync = to_sync(file.inode, bytes.clone(), cursor.flags, call_flags);
         if sync.is_none() && !is_direct && bytes == wanted {
             return Ok(Some(Action::Continue));
@@ -103,6 +104,18 @@ impl DiskCall<'_, '_> {
             bytes_left -= length;
         }
         self.caller.execute_with(call.with_argument(2, message.buffers.len() as u64), &[(1, vector)])
+    }
+
+    fn note_log_text(&mut self, file: &OpenFile, message: &Message, byte_count: u64) {
+        if !self.disk().wants_log_text(&file.path) {
+            return;
+        }
+        let mut data = Vec::new();
+        for &[address, length] in &message.buffers {
+            let length = (length as usize).min(MAX_LOG_BYTES.min(byte_count as usize) - data.len());
+            data.extend(self.caller.memory().read(address, length).unwrap_or_default());
+        }
+        self.disk().note_log_text(&file.path, &data);
     }
 
     /// Handles sync_file_range(2). It neither commits the journal nor flushes the cache of the device, so alone it protects nothing.

@@ -21,6 +21,7 @@ use super::copies::copy_tree;
 use super::full::SpaceFault;
 use super::image::{PAGE, to_pages};
 use super::journal::Journal;
+use super::log_text::LogText;
 use super::lower_layer::{FIRST_REVEALED_INODE, LowerLayer};
 use super::operations::Operation;
 use super::paths::{DATA, HOST, SHARED_MEMORY, TEMPORARY};
@@ -75,6 +76,7 @@ pub(crate) struct Disk {
     pub(super) syncs: Syncs,
     /// The operations of which the simulator has not been told.
     pub(super) operations: Vec<Operation>,
+    pub(super) log_text: LogText,
     /// The files that have had a sync_file_range(2) since their last sync.
     pub(crate) range_synced: BTreeSet<Inode>,
     /// The files with writes in flight, each with the wall clock at which they end.
@@ -128,6 +130,7 @@ impl Disk {
             journal: Journal::default(),
             syncs: Syncs::default(),
             operations: Vec::new(),
+            log_text: LogText::default(),
             range_synced: BTreeSet::new(),
             write_ends: BTreeMap::new(),
             truncated: BTreeSet::new(),

@@ -21,6 +21,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::process::external_node::{Body, ExternalNode, NodeContext, Timer};
+use crate::process::history_lines::HISTORY_FILE;
 use crate::process::virtual_time::nodes::{Machines, Warnings};
 use crate::process::virtual_time::run_state::RunState;
 use crate::process::virtual_time::stepped_process::{
@@ -190,7 +191,9 @@ impl TracedMachines {
     /// Tells the simulator what the processes of this node have done to its disk. The node gets a tick at the end of each sync.
     pub(crate) fn report_disk_use(&self, ctx: &mut NodeContext<'_>) {
         let Some(disks) = &self.disks else { return };
-        for operation in disks.take_operations(ctx.me()) {
+        for operation in
+            disks.take_operations(ctx.me()).into_iter().filter(|operation| operation.path != HISTORY_FILE)
+        {
             report_file_operation(ctx, operation);
         }
         for _ in 0..disks.take_new_syncs(ctx.me()) {

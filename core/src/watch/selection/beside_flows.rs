@@ -1,0 +1,133 @@
+//! Adapts what the rules propose to a diagram that follows requests through a service.
+//!
+//! The calls tell most of the story there. So other messages, the writes of a database and the lines of an access log would only be noise.
+
+use super::analysis::{Analysis, Role};
+use super::candidates::{Candidate, Subject};
+use super::contrast::FEW;
+use super::flows::steps::Steps;
+use super::identifiers::find_values;
+use super::labels::Content;
+use super::log_lines::{is_about_access, is_noise, is_of_client};
+use super::rules::Proposals;
+use super::timeline::{Life, Note};
+use crate::base::hash::IndexSet;
+
+/// Maximum number of faults, and of the rows that are neither faults nor calls.
+pub(super) const MAX_FAULTS: usize = 8;
+const MAX_NOTES: usize = 6;
+/// In a run with at most this many faults, each of them probably matters.
+const FEW_FAULTS: usize = 5;
+
+pub(super) fn adapt<'a>(
+    analysis: &Analysis<'_>,
+    proposals: &Proposals<'a>,
+    steps: &Steps<'_>,
+) -> Proposals<'a> {
+    let is_required = |candidate: &&Candidate| match candidate.subject {
+        Subject::Request(index) => {
+            steps.requests.contains(&index) || analysis.requests[index].role >= Role::Cited
+        }
+        _ => false,
+    };
+    if steps.list.is_empty() {
+        return proposals.clone();
+    }
+    let nearest = proposals.rest.iter().copied();
+    let cited = nearest.clone().filter(is_required).collect();
+    if !steps.flows.is_service {
+        let mut proposals = Proposals { cited, ..proposals.clone() };
+        for stage in &mut proposals.stages {
+            stage.retain(|candidate| {
+                !matches!(candidate.subject, Subject::Note(_, Note::Log, _))
+                    || !is_about_access(&analysis.entries[candidate.position].body)
+            });
+        }
+        return proposals;
+    }
+
+    let proposed = proposals.stages.iter().flatten().copied();
+
+    let with_id = nearest.filter(|candidate| {
+        list_named(analysis, candidate).iter().any(|request| steps.requests.contains(request))
+    });
+    let mut templates = IndexSet::default();
+    let notes = with_id.chain(proposed).filter(|candidate| {
+        adds_to_calls(analysis, candidate, steps)
+            && templates.insert((candidate.nodes[0], analysis.texts.at(candidate.position).template))
+    });
+    let stages = [Vec::new(), Vec::new(), notes.take(MAX_NOTES).collect()];
+    Proposals { cited, faults: list_faults(analysis, proposals, steps), stages, rest: Vec::new() }
+}
+
+/// Returns the faults that have hit the shown calls, or all if there are few, and what the rules show together with faults.
+fn list_faults<'a>(
+    analysis: &Analysis<'_>,
+    proposals: &Proposals<'a>,
+    steps: &Steps<'_>,
+) -> Vec<&'a Candidate> {
+    let is_fault = |candidate: &&Candidate| match candidate.subject {
+        Subject::Life(_, life) => !matches!(life, Life::Restarts | Life::Resumes | Life::LosesWrites),
+        _ => matches!(candidate.subject, Subject::FaultBegins(_) | Subject::Deviation),
+    };
+    let all = proposals.rest.iter().copied().filter(is_fault);
+    let mut faults = steps.find_faults(&proposals.rest);
+    faults.truncate(MAX_FAULTS);
+    if faults.is_empty() || all.clone().count() <= FEW_FAULTS {
+        faults.extend(all.take(FEW_FAULTS));
+    }
+
+    let place = |candidate: &'a Candidate| (&candidate.nodes, analysis.entries[candidate.position].at);
+    let places: IndexSet<_> = faults.iter().copied().map(place).collect();
+    let losses = proposals
+        .rest
+        .iter()
+        .copied()
+        .filter(|candidate| matches!(candidate.subject, Subject::Life(_, Life::LosesWrites)));
+    faults.extend(losses.filter(|loss| places.contains(&place(loss))));
+    faults.extend(
+        proposals
+            .faults
+            .iter()
+            .copied()
+            .filter(|candidate| !is_fault(candidate) && !matches!(candidate.subject, Subject::Life(..))),
+    );
+    faults
+}
+
+/// Returns the requests whose ids a log line has.
+fn list_named(analysis: &Analysis<'_>, candidate: &Candidate) -> Vec<usize> {
+    let Subject::Note(_, Note::Log, _) = candidate.subject else { return Vec::new() };
+    let values = find_values(&analysis.texts.at(candidate.position).label.head);
+    values.filter_map(|value| analysis.request_ids.get(value).copied()).collect()
+}
+
+fn adds_to_calls(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'_>) -> bool {
+    let entry = &analysis.entries[candidate.position];
+    match candidate.subject {
+        Subject::Note(_, Note::Log, series)
+            if series.count > FEW && candidate.position < steps.list[0].place =>
+        {
+            false
+        }
+        Subject::Note(node, Note::Log, _) => {
+            let named = list_named(analysis, candidate);
+            let is_foreign =
+                !named.is_empty() && !named.iter().any(|request| steps.requests.contains(request));
+            let repeats_call = is_about_access(&entry.body)
+                || steps.has_sql_error(node, entry.at)
+                || (is_of_client(&entry.body) && !steps.replaced.is_empty());
+            !is_foreign && !repeats_call && !is_noise(&entry.body)
+        }
+        Subject::Note(node, Note::File { fails, .. }, _) => {
+            fails || analysis.is_lost_later(node, candidate.position)
+        }
+        Subject::Note(_, note, _) => matches!(note, Note::Stalls(_) | Note::Waits),
+        Subject::Messages(_) => {
+            !steps.flows.serials.contains(&entry.serial)
+                && analysis.mentions[candidate.position]
+                && analysis.texts.at(candidate.position).content != Content::Opaque
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,111 @@
+//! Finds the faults that have hit the shown calls. A failure that is not fully shrunk has many others, which may be nearer in time.
+
+use super::calls::{Call, Leg};
+use super::steps::Steps;
+use super::to_lane;
+use crate::base::hash::IndexSet;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::time::Time;
+use crate::sim::fault::FaultKind;
+use crate::watch::selection::analysis::Analysis;
+use crate::watch::selection::candidates::{Candidate, Subject};
+use crate::watch::selection::timeline::Life;
+
+/// A fault that could have a row.
+struct Hit<'c> {
+    candidate: &'c Candidate,
+    from: Time,
+    until: Time,
+    /// `None` if it may concern any node.
+    nodes: Option<NodeSet>,
+    harm: Harm,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Harm {
+    EndsProcess,
+    EndsConnection,
+    /// It delays, drops or changes something while it lasts.
+    Lasts,
+}
+
+impl<'c> Hit<'c> {
+    fn new(analysis: &Analysis<'_>, candidate: &'c Candidate) -> Option<Hit<'c>> {
+        let (end, nodes, harm) = match candidate.subject {
+            Subject::Life(node, life @ (Life::Crashes | Life::LosesDisk | Life::Pauses)) => {
+                let harm = if life == Life::Pauses { Harm::Lasts } else { Harm::EndsProcess };
+                (analysis.recovery_after(node, candidate.position), Some(NodeSet::from_nodes([node])), harm)
+            }
+            Subject::FaultBegins(index) => {
+                let period = &analysis.faults[&index];
+                match &period.fault.fault {
+                    FaultKind::Stop(stop) => (period.end, Some(stop.nodes.clone()), Harm::EndsProcess),
+                    FaultKind::Reset(_) | FaultKind::KillChild(_) => (period.end, None, Harm::EndsConnection),
+                    _ => (period.end, None, Harm::Lasts),
+                }
+            }
+            _ => return None,
+        };
+        let until = end.map_or(Time::MAX, |end| analysis.entries[end].at);
+        Some(Hit { candidate, from: analysis.entries[candidate.position].at, until, nodes, harm })
+    }
+
+    fn concerns(&self, node: NodeId) -> bool {
+        self.nodes.as_ref().is_none_or(|nodes| nodes.contains(node))
+    }
+}
+
+impl Steps<'_> {
+    /// Returns the faults that break a call off, then those that drop or delay one, then the first that ends each server after a call.
+    pub(in crate::watch::selection) fn find_faults<'c>(
+        &self,
+        candidates: &[&'c Candidate],
+    ) -> Vec<&'c Candidate> {
+        let mut hits: Vec<Hit<'c>> =
+            candidates.iter().filter_map(|candidate| Hit::new(self.analysis, candidate)).collect();
+        hits.sort_by_key(|hit| hit.candidate.position);
+        let calls = self.calls.iter().map(|index| &self.flows.calls[*index]);
+        let mut found = IndexSet::default();
+
+        for Leg { passage, .. } in calls.clone().filter_map(|call| call.break_off) {
+            found.extend(hits.iter().rposition(|hit| {
+                hit.harm != Harm::Lasts && hit.from <= passage.sent && hit.concerns(to_lane(passage.src))
+            }));
+        }
+        let disturbed =
+            calls.clone().flat_map(Call::legs).filter(|leg| leg.is_disturbed(self.analysis.usual_latency));
+        for Leg { passage, .. } in disturbed {
+            let is_in_force = |hit: &Hit<'_>| {
+                hit.harm != Harm::EndsConnection && hit.from <= passage.at && hit.until >= passage.sent
+            };
+            let in_force = hits
+                .iter()
+                .enumerate()
+                .filter(|(_, hit)| is_in_force(hit) && hit.concerns(to_lane(passage.dst)));
+            let longest = in_force.max_by_key(|(_, hit)| {
+                (hit.nodes.is_some(), hit.until.min(passage.at).since(hit.from.max(passage.sent)))
+            });
+            found.extend(longest.map(|(index, _)| index));
+        }
+        for call in calls.clone() {
+            for node in [call.callee, call.caller].map(to_lane) {
+                found.extend(hits.iter().position(|hit| {
+                    hit.harm == Harm::EndsProcess && hit.from >= call.first.sent && hit.concerns(node)
+                }));
+            }
+        }
+        // A call may also be slow because its server is paused while it works on it.
+        for call in calls {
+            let end = call.end().unwrap_or(Time::MAX);
+            if end.since(call.first.sent) > self.analysis.usual_latency {
+                found.extend(hits.iter().position(|hit| {
+                    hit.harm == Harm::Lasts
+                        && hit.from < end
+                        && hit.until > call.first.sent
+                        && hit.concerns(to_lane(call.callee))
+                }));
+            }
+        }
+        found.into_iter().map(|index| hits[index].candidate).collect()
+    }
+}
