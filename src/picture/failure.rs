@@ -1,13 +1,14 @@
 //! Where and when a run failed, and the drawings that explain it. Both come from the evidence for the worst problem.
 
-use rumormill_core::internal::Focus;
+use rumormill_core::internal::{Focus, LaneState, Mark, ProblemKind, Row, Selection, Shape};
 
+use super::TimeRange;
 use super::proof::draw_proof;
 use super::sequence::draw_sequence;
 use super::svg::Drawing;
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::report::ReportSummary;
 use crate::watch::recording::Recording;
@@ -17,6 +18,11 @@ use crate::workload::Verdict;
 const MAX_TEXT_CHARS: usize = 120;
 /// Maximum number of messages in a run that gets a diagram although it only missed an expectation.
 const MAX_MESSAGES_WITHOUT_PROBLEM: usize = 30;
+
+/// Number of rows of the sequence diagram, besides those of cited operations and their calls.
+const DIAGRAM_ROWS: usize = 18;
+/// Minimum time that the page of a system shows on each side of the cause.
+const MIN_MARGIN: Span = Span::from_millis(20);
 
 /// The event at which a run failed.
 pub(super) struct Failure {
@@ -36,7 +42,8 @@ impl Failure {
     /// Returns `None` if the run passed, or if its report has no evidence.
     pub(super) fn find(run: &Recording, report: &ReportSummary) -> Option<Failure> {
         let evidence = report.evidence().filter(|_| report.verdict != Verdict::Pass)?;
-        let offending = evidence.offending_operation();
+        // A check that cites no final request has failed later than what it cites.
+        let offending = evidence.offending_operation().filter(|cited| cited.is_final || !is_check(report));
         let at = offending.and_then(|cited| cited.completed).unwrap_or(evidence.certain_at).min(run.ended);
         let operation =
             offending.and_then(|cited| run.operations.iter().rposition(|op| op.index == cited.index));
@@ -45,8 +52,8 @@ impl Failure {
         let request =
             operation.map(|index| &run.operations[index]).filter(|request| Some(request.node) == offender);
         let text = match offending {
-            Some(cited) => format!("{} → {}", cited.request_text, cited.outcome_text),
-            None => report.problems.first()?.text.clone(),
+            Some(cited) if !is_check(report) => format!("{} → {}", cited.request_text, cited.outcome_text),
+            Some(_) | None => report.problems.first()?.text.clone(),
         };
         Some(Failure {
             at,
@@ -54,6 +61,51 @@ impl Failure {
             node: request.and_then(|request| request.responder).or(offender),
             operation,
             text: truncate_chars(&text, MAX_TEXT_CHARS).into_owned(),
+        })
+    }
+}
+
+fn is_check(report: &ReportSummary) -> bool {
+    report
+        .problems
+        .first()
+        .is_some_and(|problem| ProblemKind::from_kind(&problem.kind) == Some(ProblemKind::Check))
+}
+
+/// Where the failure of a system has begun. A check or a final read shows it only much later.
+pub(super) struct Cause {
+    /// The first fault after the first request of the diagram, or else that request.
+    pub(super) at: Time,
+    /// The index of that request in [`Recording::operations`].
+    pub(super) operation: Option<usize>,
+    /// The time of the rows around it, with a margin.
+    pub(super) period: TimeRange,
+}
+
+impl Cause {
+    /// Returns `None` unless the diagram has a request of a client program.
+    pub(super) fn find(run: &Recording, selection: &Selection) -> Option<Cause> {
+        if !selection.has_clients {
+            return None;
+        }
+        let rows = &selection.rows[selection.rows.iter().position(|row| row.operation.is_some())?..];
+        let is_fault = |row: &Row| {
+            matches!(
+                row.shape,
+                Shape::Fault | Shape::Marks(Mark::Becomes(LaneState::Down | LaneState::Paused), _)
+            )
+        };
+        let cause = rows.iter().position(is_fault).unwrap_or(0);
+        let last = rows[cause..].iter().take_while(|row| row.shape != Shape::Gap).last()?;
+
+        let margin = Span::from_nanos(last.at.since(rows[0].at).as_nanos() / 4).max(MIN_MARGIN);
+        Some(Cause {
+            at: rows[cause].at,
+            operation: run.operations.iter().position(|operation| Some(operation.index) == rows[0].operation),
+            period: TimeRange::new(
+                Time::ZERO + rows[0].at.since(Time::ZERO + margin),
+                (last.at + margin).min(run.ended),
+            ),
         })
     }
 }
@@ -66,24 +118,46 @@ pub(super) struct Explanation {
     pub(super) drawing: Drawing,
 }
 
-/// Returns the picture of the proof and the sequence diagram, as far as the run has them. A run that passes has neither.
-pub(super) fn explain(run: &Recording, report: Option<&ReportSummary>) -> Vec<Explanation> {
+/// Returns the rows of the sequence diagram. A run that passes has none.
+pub(super) fn select_rows(run: &Recording, report: Option<&ReportSummary>) -> Selection {
     let report = report.filter(|report| report.verdict != Verdict::Pass || !report.unmet.is_empty());
-    let Some(report) = report else { return Vec::new() };
-    if report.problems.is_empty() && run.messages.len() > MAX_MESSAGES_WITHOUT_PROBLEM {
-        return Vec::new();
-    }
-    let value = report.problems.first().and_then(|problem| Value::parse(problem.value.as_deref()?).ok());
-    let kind = report.problems.first().map_or("", |problem| &problem.kind);
-    let sequence =
-        draw_sequence(&run.timeline, &Focus::with_values(report.evidence(), value).with_kind(kind));
+    let Some(report) = report else { return Selection::default() };
+    let focus = match report.problems.first() {
+        Some(problem) => {
+            let value = problem.value.as_deref().and_then(|value| Value::parse(value).ok());
+            Focus::with_values(report.evidence(), value).with_kind(&problem.kind).with_sentence(&problem.text)
+        }
+        None if run.messages.len() > MAX_MESSAGES_WITHOUT_PROBLEM => return Selection::default(),
+        None => Focus::with_values(report.evidence(), None),
+    };
+    run.timeline.select(&focus, DIAGRAM_ROWS)
+}
+
+/// The id and the title of the section with the sequence diagram.
+pub(super) const SEQUENCE_ID: &str = "sequence";
+pub(super) const SEQUENCE_TITLE: &str = "How it happened";
+
+/// Returns the picture of the proof and the sequence diagram, as far as the run has them.
+pub(super) fn explain(
+    run: &Recording,
+    report: Option<&ReportSummary>,
+    selection: &Selection,
+) -> Vec<Explanation> {
+    let sequence = (!selection.rows.is_empty()).then(|| Explanation {
+        id: SEQUENCE_ID,
+        title: SEQUENCE_TITLE,
+        drawing: draw_sequence(selection),
+    });
+    explain_proof(run, report).into_iter().chain(sequence).collect()
+}
+
+/// Returns the picture of the proof. That of a check is its sentence.
+pub(super) fn explain_proof(run: &Recording, report: Option<&ReportSummary>) -> Option<Explanation> {
+    let report = report.filter(|report| report.verdict != Verdict::Pass && !is_check(report))?;
     // A command is blamed on the node that it last talked to, but this picture would show it on the node that it was assigned to.
     let argument = report.evidence().filter(|evidence| match &evidence.operations[..] {
         [only] => evidence.nodes.first().is_none_or(|node| *node == only.node),
         _ => true,
     });
-    let proof = argument.and_then(|evidence| draw_proof(evidence, run));
-    let proof = proof.map(|drawing| Explanation { id: "proof", title: "Why it is wrong", drawing });
-    let sequence = sequence.map(|drawing| Explanation { id: "sequence", title: "How it happened", drawing });
-    proof.into_iter().chain(sequence).collect()
+    Some(Explanation { id: "proof", title: "Why it is wrong", drawing: draw_proof(argument?, run)? })
 }

@@ -31,6 +31,7 @@ mod scale;
 mod send_times;
 mod sentence;
 mod sequence;
+mod sequence_table;
 pub mod spacetime;
 pub mod svg;
 pub mod sweep;

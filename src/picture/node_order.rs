@@ -32,13 +32,39 @@ pub(super) fn longest_partition(run: &Recording, members: &Members) -> Option<Ve
     cuts.rev().max_by_key(duration).and_then(|fault| partition_groups(fault, members))
 }
 
-/// Returns the nodes sorted by their groups in the longest partition, or by number if there was none.
+/// Returns the nodes sorted by their groups in the longest partition, and then by tier or by number.
 pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<NodeId> {
-    let mut nodes: Vec<NodeId> = members.iter().collect();
+    let mut nodes: Vec<NodeId> =
+        find_tiers(run, members).map_or_else(|| members.iter().collect(), |tiers| tiers.concat());
     if let Some(groups) = longest_partition(run, members) {
         nodes.sort_by_key(|node| groups[node.index()].unwrap_or(u32::MAX));
     }
     nodes
+}
+
+/// Returns the nodes of a system by their distance from its clients. `None` if clients ask all nodes, or those behind them are all peers.
+fn find_tiers(run: &Recording, members: &Members) -> Option<Vec<Vec<NodeId>>> {
+    if !run.timeline.has_clients() {
+        return None;
+    }
+    let ends = run.messages.iter().map(|message| (message.passage.src, message.passage.dst));
+    let links: BTreeSet<_> = ends.flat_map(|(src, dst)| [(src, dst), (dst, src)]).collect();
+    let is_linked = |node: NodeId, tier: &[NodeId]| tier.iter().any(|other| links.contains(&(node, *other)));
+    let asked: BTreeSet<NodeId> = run.operations.iter().map(|operation| operation.node).collect();
+
+    let (mut tier, mut rest): (Vec<NodeId>, Vec<NodeId>) =
+        members.iter().partition(|node| asked.contains(node));
+    let mut tiers = Vec::new();
+    while !tier.is_empty() {
+        let next = rest.extract_if(.., |node| is_linked(*node, &tier)).collect();
+        tiers.push(std::mem::replace(&mut tier, next));
+    }
+    if tiers.len() < 2 || (tiers.len() == 2 && tiers[1].iter().all(|node| is_linked(*node, &tiers[1]))) {
+        return None;
+    }
+    // The nodes that have had nothing to do are usually further servers behind the first tier.
+    tiers[1].extend(rest);
+    Some(tiers)
 }
 
 /// Maximum cluster size for which the links between neighbours are drawn.
@@ -69,6 +95,15 @@ impl Network {
                 view.run.messages.iter().map(|message| in_order(message.passage.src, message.passage.dst));
             pairs.filter(|(one, other)| one != other)
         };
+        if let Some(tiers) = find_tiers(view.run, view.members) {
+            let used =
+                pairs().filter(|(one, other)| view.members.contains(*one) && view.members.contains(*other));
+            let rows = tiers.iter().map(|tier| tier.iter().map(|node| node.0).collect()).collect();
+            return Network {
+                links: Vec::from_iter(used.collect::<BTreeSet<_>>()),
+                shape: Some(Shape::Tree(rows)),
+            };
+        }
         if !links.is_empty() {
             let linked: BTreeSet<_> = links.iter().map(|(one, other)| in_order(*one, *other)).collect();
             // A protocol that spreads values along the links may repair them with any node.

@@ -3,9 +3,13 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
+use rumormill_core::internal::Selection;
+
 use super::beliefs::draw_beliefs;
 use super::data::{Subject, page_data};
-use super::failure::{Explanation, Failure, explain};
+use super::failure::{
+    Cause, Explanation, Failure, SEQUENCE_ID, SEQUENCE_TITLE, explain, explain_proof, select_rows,
+};
 use super::initial_view::{Opening, slowest_first};
 use super::overview::overview;
 use super::page::{Page, RUN_SCRIPTS};
@@ -14,7 +18,7 @@ use super::sentence::summary_sentence;
 use super::spacetime::{MAX_DRAWN_MESSAGES, MAX_VISIBLE_LANES, SHARED_ROWS, spacetime};
 use super::thinned::{MAX_PAGE_EVENTS, thin_run};
 use super::words::format_duration;
-use super::{RunView, TimeRange, page};
+use super::{RunView, TimeRange, page, sequence_table};
 use crate::base::text::{format_count, format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
@@ -82,13 +86,17 @@ fn render_page<'a>(
     let RunDescription { name, told: report, note, above: extra_html, at: cursor, .. } = *about;
     let value = selected_value(view, about);
     let failure = report.and_then(|report| Failure::find(view.run, report));
-    let thinned = thin_run(view, cursor.or(failure.as_ref().map(|failure| failure.at)), MAX_PAGE_EVENTS);
+    let selection = select_rows(view.run, report);
+    let cause = Cause::find(view.run, &selection).filter(|cause| view.stretch.contains(cause.at));
+    let centre =
+        cursor.or(cause.as_ref().map(|cause| cause.at)).or(failure.as_ref().map(|failure| failure.at));
+    let thinned = thin_run(view, centre, MAX_PAGE_EVENTS);
     let full_run = &RunView { stretch: TimeRange::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
     let title = summary_sentence(full_run, report);
     add_header(&mut body, about, &title);
     body.push_str("<main>\n");
-    add_explanations(&mut body, &explain(view.run, report));
+    add_explanations(&mut body, view.run, report, &selection);
     _ = write!(body, "{PLAYER}</main>\n{}", omitted_messages_note(view.run, &thinned.run));
     if drawings == StaticDrawings::Included {
         add_static_drawings(&mut body, view, full_run);
@@ -118,7 +126,13 @@ fn render_page<'a>(
         && failure.as_ref().is_some_and(|failure| view.stretch.contains(failure.at))
         && about.value == report.and_then(ReportSummary::first_problem_value);
     let report = report.map(|report| ReportData::new(report, &title));
-    let opening = Opening { value: initial_value, cursor, failure: failure.as_ref(), is_failure_wanted };
+    let opening = Opening {
+        value: initial_value,
+        cursor,
+        failure: failure.as_ref(),
+        cause: cause.as_ref(),
+        is_failure_wanted,
+    };
     let data = page_data(view, &thinned, subject, about, &opening, report);
     Page { title: name, body, data, scripts: RUN_SCRIPTS, style: include_str!("run.css") }
 }
@@ -185,16 +199,27 @@ fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
     )
 }
 
-/// Adds the drawings that explain a failure.
-fn add_explanations(body: &mut String, explanations: &[Explanation]) {
-    if explanations.is_empty() {
+/// Adds the drawings that explain a failure. For a system, the sequence diagram comes first, and gets most of the page.
+fn add_explanations(
+    body: &mut String,
+    run: &Recording,
+    report: Option<&ReportSummary>,
+    selection: &Selection,
+) {
+    let to_section = |id: &str, title: &str, html: String| {
+        format!("<section id=\"{id}\">\n<h2>{title}</h2>\n{html}</section>\n")
+    };
+    let draw = |Explanation { id, title, drawing }| to_section(id, title, drawing.inline(title));
+    if selection.has_clients && !selection.rows.is_empty() {
+        let sequence = to_section(SEQUENCE_ID, SEQUENCE_TITLE, sequence_table::to_html(selection));
+        let proof = explain_proof(run, report).map(draw).unwrap_or_default();
+        _ = write!(body, "<div id=\"failure\" class=\"system\">\n{sequence}{proof}</div>\n");
         return;
     }
-    body.push_str("<div id=\"failure\">\n");
-    for Explanation { id, title, drawing } in explanations {
-        _ = write!(body, "<section id=\"{id}\">\n<h2>{title}</h2>\n{}</section>\n", drawing.inline(title));
+    let sections: String = explain(run, report, selection).into_iter().map(draw).collect();
+    if !sections.is_empty() {
+        _ = write!(body, "<div id=\"failure\">\n{sections}</div>\n");
     }
-    body.push_str("</div>\n");
 }
 
 /// Width of an SVG file, in pixels.
@@ -228,7 +253,9 @@ fn draw_heading(view: &RunView<'_>, about: &RunDescription<'_>, width: u32) -> D
 /// Draws the sequence diagram and the proof side by side. Returns `None` if the run has neither.
 fn draw_failure(view: &RunView<'_>, about: &RunDescription<'_>) -> Option<Drawing> {
     let mut columns = Vec::new();
-    for Explanation { title, drawing, .. } in explain(view.run, about.told).iter().rev() {
+    for Explanation { title, drawing, .. } in
+        explain(view.run, about.told, &select_rows(view.run, about.told)).iter().rev()
+    {
         let mut column = Drawing::default();
         column.paragraph("strong", title, title.len());
         column.add_space(4);

@@ -4,15 +4,11 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::{
-    Focus, LaneState, Mark, Row, Selection, Shape, Timeline, mark_symbol, wrap_row,
-};
+use rumormill_core::internal::{LaneState, Mark, Row, Selection, Shape, mark_symbol, wrap_row};
 
 use crate::base::id::NodeId;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 
-/// Maximum number of rows, besides those of cited operations.
-const MAX_ROWS: usize = 18;
 /// Maximum length of a line of text, in characters. It fits the width of a phone.
 const MAX_LINE_CHARS: usize = 56;
 const MAX_ROW_LINES: usize = 4;
@@ -24,14 +20,6 @@ const SHAPE_HEIGHT: u32 = 12;
 const HEADER_HEIGHT: u32 = 18;
 /// Space beside the outer lanes, in horizontal units.
 const SIDE: u32 = 600;
-
-/// Draws the events that explain a failure. Returns `None` if there are none.
-///
-/// Behind each row is a `<rect class="row" data-at="NANOSECONDS">`. That of the wrong outcome also has the class "offending".
-pub(super) fn draw_sequence(timeline: &Timeline, focus: &Focus) -> Option<Drawing> {
-    let selection = timeline.select(focus, MAX_ROWS);
-    (!selection.rows.is_empty()).then(|| draw_selection(&selection))
-}
 
 /// The parts of a diagram. They are collected first, because texts must cover lines, and lines the backgrounds of rows.
 #[derive(Default)]
@@ -58,12 +46,16 @@ struct Text {
     line: String,
 }
 
-fn draw_selection(Selection { lanes, rows, omitted, .. }: &Selection) -> Drawing {
+/// Draws the events that explain a failure.
+///
+/// Behind each row is a `<rect class="row" data-at="NANOSECONDS">`. That of the wrong outcome also has the class "offending".
+pub(super) fn draw_sequence(selection: &Selection) -> Drawing {
+    let Selection { lanes, names, rows, omitted, .. } = selection;
     let mut drawing = Drawing::default();
     let pitch = (WIDTH - 2 * SIDE) / (lanes.len().max(2) as u32 - 1);
-    let x = |node: NodeId| SIDE + pitch * lanes.partition_point(|lane| *lane < node) as u32;
-    for node in lanes {
-        drawing.text(x(*node), 12, Anchor::Middle, "strong", &node.to_string());
+    let x = |node: NodeId| SIDE + pitch * selection.lane_of(node) as u32;
+    for (node, name) in lanes.iter().zip(names) {
+        drawing.text(x(*node), 12, Anchor::Middle, "strong", name);
     }
     let (mut parts, mut top) = (Parts::default(), 0);
     for row in rows {

@@ -168,3 +168,29 @@ pub(crate) fn one_instant(workspace: &Workspace, chrome: &mut Chrome) {
     let answer = text(chrome, "#details");
     assert!(!answer.contains("In response") && answer.contains("had just received"), "{answer}");
 }
+
+pub(crate) fn system(workspace: &Workspace, chrome: &mut Chrome) {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/tiers");
+    workspace.rumormill(&format!(
+        "run {0}/kill.json --system {0}/rumormill.toml --html tiers.html",
+        folder.display()
+    ));
+    chrome.resize(1_280, 900);
+    open(workspace, chrome, "tiers.html");
+    let lanes = chrome.eval(
+        "[...document.querySelectorAll('.steps .names text, .steps b')].map((name) => name.textContent)",
+    );
+    assert_eq!(lanes, json!(["client", "front", "app", "store"]), "in order, and a body is no markup");
+    assert_eq!(chrome.eval("run.shape.tree"), json!([[2], [1], [0]]));
+    assert_eq!(chrome.eval("byId('failure').clientWidth > 1.5 * byId('player').clientWidth"), true);
+    let is_beside = "(([, lanes, text]) => lanes.height > 10 && lanes.right <= text.left)\
+        ([...document.querySelector('.steps .row').children].map((cell) => cell.getBoundingClientRect()))";
+    assert_eq!(chrome.eval(is_beside), true, "no text covers a lane");
+    assert!(text(chrome, ".steps .current").contains("app is killed"), "the page opens at the cause");
+
+    chrome.eval("document.querySelector('.steps .offending span').click()");
+    assert!(text(chrome, "#wrong").contains("id00007"));
+    chrome.resize(360, 800);
+    open(workspace, chrome, "tiers.html");
+    assert_eq!(chrome.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
+}

@@ -58,6 +58,7 @@ fn main() {
         ("failure: a crash opens at its traceback", failures::crash),
         ("failure: proofs are whole, and their rows move the cursor", failures::proofs),
         ("failure: the node that sent the answer is named", failures::forwarded),
+        ("failure: the page of a system is built around its diagram", failures::system),
         ("within one instant, an answer is not the cause of its request", failures::one_instant),
         ("a lost value is shown with the hop that failed", lost),
         ("one value, thousands of values, regions, thousands of nodes", sizes),

@@ -27,7 +27,7 @@ function listen() {
   };
   onclick = ({ target }) => {
     KEYS[target.dataset.key]?.();
-    if (target.matches("#failure .row")) selectRow(target);
+    if (target.closest("#failure .row")) selectRow(target.closest(".row"));
     if (target.dataset.copy) navigator.clipboard.writeText(target.dataset.copy).then(() => { target.textContent = "copied"; });
   };
   byId("kind").onchange = ({ target }) => setView({ kind: indexOrNull(run.kinds, target.value) });

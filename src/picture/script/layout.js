@@ -4,10 +4,10 @@
 const MAX_ON_CIRCLE = 40;
 // Partitions with more sides do not move apart.
 const MAX_SIDES = 6;
-// In larger clusters, there is no room for a log line below each node.
+// In larger clusters, and between the tiers of a system, there is no room for a log line below each node.
 const MAX_NODES_WITH_LINES = 7;
 
-const showsLines = (run) => run.logs.at.length > 0 && run.present.length <= MAX_NODES_WITH_LINES;
+const showsLines = (run) => run.logs.at.length > 0 && run.present.length <= MAX_NODES_WITH_LINES && !(run.names && run.shape?.tree);
 const isIn = (ranges, node) => ranges.some(([first, last]) => first <= node && node <= last);
 const sideOf = (cut, node) => cut.groups.findIndex((ranges) => isIn(ranges, node));
 const isActive = (fault, at) => fault.from <= at && at < fault.until;
