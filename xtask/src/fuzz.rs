@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+mod connections;
 mod hostile;
 pub mod targets;
 

@@ -20,6 +20,7 @@ use rumormill::watch::trace::{FORMAT, Header, Tracer};
 use rumormill::watch::trace_reader;
 use rumormill::watch::transcript::{Transcript, Window};
 
+use super::connections::read_damaged;
 use super::hostile::{mutated, one, value};
 
 /// What became of a case.
@@ -35,7 +36,15 @@ pub enum Input {
 pub type Target = fn(u64) -> Input;
 
 /// All targets by their names.
-pub const ALL: [(&str, Target); 3] = [("wire", wire), ("scenarios", scenarios), ("printers", printers)];
+pub const ALL: [(&str, Target); 7] = [
+    ("wire", wire),
+    ("scenarios", scenarios),
+    ("printers", printers),
+    ("postgres", |seed| read_damaged(include_str!("../../../tests/fixtures/connections/postgres.txt"), seed)),
+    ("mysql", |seed| read_damaged(include_str!("../../../tests/fixtures/connections/mysql.txt"), seed)),
+    ("redis", |seed| read_damaged(include_str!("../../../tests/fixtures/connections/redis.txt"), seed)),
+    ("http", |seed| read_damaged(include_str!("../../../tests/fixtures/connections/http.txt"), seed)),
+];
 
 fn stream(target: u64, seed: u64) -> Stream {
     Key::new(seed, "fuzz").with(target).stream()
