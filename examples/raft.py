@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A key-value store on Raft, for the workload lin-kv. It has one bug, which docs/tutorial.md finds.
+"""A key-value store on Raft, for the workload lin-kv. It has one bug, which docs/tutorials/maelstrom.md finds.
 
 Its state is only in memory, so it does not survive crashes.
 """

@@ -382,10 +382,10 @@ pub mod run {
     pub use crate::{report, sweep};
 }
 
-/// Compiles and runs the code examples of `docs/guides/your-own-node.md`.
+/// Compiles and runs the code example of `docs/guides/rust-tests.md`.
 #[cfg(doctest)]
-#[doc = include_str!("../docs/guides/your-own-node.md")]
-struct YourOwnNode;
+#[doc = include_str!("../docs/guides/rust-tests.md")]
+struct RustTests;
 
 /// Compiles and runs the code examples of `docs/guides/libraries.md`.
 #[cfg(doctest)]

@@ -88,7 +88,7 @@ Examples:
 Exit codes: 0 all runs passed; 1 (or --fail-exit) a run failed; 2 none failed,
 but a verdict is unknown, or --for has left --out or --shard incomplete;
 130 interrupted.
-docs/guides/experiments.md describes the stored files, and how to run shards on a cluster.";
+docs/guides/experiments.md shows how to compare sweeps, and how to run shards on a cluster.";
 
 pub(super) fn sweep(
     protocols: &Protocols,

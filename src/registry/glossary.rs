@@ -64,7 +64,7 @@ pub fn of_protocols(protocols: &Protocols) -> Vec<(&ProtocolEntry, Vec<Documente
 pub fn glossary(protocols: &Protocols) -> String {
     let schema = schema(protocols);
     let mut page =
-        "# Glossary\n\nA short description of each figure, setting, fault and key of the scenario file. \
+        "# Keys and figures\n\nA short description of each figure, setting, fault and key of the scenario file. \
         `rumormill list --glossary` prints this page, with the protocols and workloads of your own program.\n"
             .to_owned();
     write_figures(&mut page, protocols);

@@ -14,10 +14,11 @@ fn the_examples_include_every_file_that_the_manual_uses() {
     let output = workspace.run(["new", "--examples", "demo"]);
     assert!(output.code == 0 && output.contains("  cd demo\n"), "{output:?}");
     let mut count = 0;
-    let folders = ["docs/guides", "docs/reference"].map(|folder| root().join(folder).read_dir().unwrap());
-    let pages = folders.into_iter().flatten().map(|entry| entry.unwrap().path());
-    for page in pages.chain(["README.md", "docs/tutorial.md"].map(|page| root().join(page))) {
-        let text = std::fs::read_to_string(&page).unwrap();
+    for page in crate::manual::manual_pages() {
+        if page.starts_with("docs/measurements/") || page == "docs/changing.md" {
+            continue;
+        }
+        let text = std::fs::read_to_string(root().join(&page)).unwrap();
         let is_example = |word: &&str| {
             ["examples/", "scenarios/", "contrib/"].iter().any(|folder| word.starts_with(folder))
                 && root().join(word).is_file()

@@ -118,11 +118,7 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
 }
 
 #[test]
-fn the_node_in_the_documentation_equals_the_example_and_runs() {
-    let source = std::fs::read_to_string(root().join("examples/own_node.rs")).unwrap();
-    let page = std::fs::read_to_string(root().join("docs/guides/your-own-node.md")).unwrap();
-    let (_, node) = source.split_once('\n').expect("the example begins by saying what it is");
-    assert!(page.contains(node), "docs/guides/your-own-node.md shows examples/own_node.rs");
+fn the_node_in_the_documentation_runs() {
     let program = example("own_node");
     let set = [
         "--set",
@@ -140,12 +136,6 @@ fn the_node_in_the_documentation_equals_the_example_and_runs() {
 
 #[test]
 fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
-    let source = std::fs::read_to_string(root().join("examples/own_workload.rs")).unwrap();
-    let page = std::fs::read_to_string(root().join("docs/guides/your-own-workload.md")).unwrap();
-    let (workload, _) = source.split_at(source.find("/// Tells a random node").unwrap());
-    let (_, workload) = workload.split_at(workload.find("struct Auction;").unwrap());
-    assert!(page.contains(workload.trim_end()), "the page shows the workload of examples/own_workload.rs");
-
     let program = example("own_workload");
     let folder = tempfile::tempdir().unwrap();
     let run = |arguments: &str| {

@@ -41,6 +41,8 @@ mod host;
 mod hunt;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machine;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod manual;
 #[cfg(unix)]
 mod printed_commands;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -30,40 +30,35 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
         return;
     }
     let workspace = Workspace::new();
-    let use_node =
-        |name: &str| std::fs::copy(root().join("examples").join(name), workspace.path("node.py")).unwrap();
+    assert_eq!(run(&workspace, "new --system").code, 0);
+    let server = workspace.read("server.py");
     std::fs::create_dir_all(workspace.path("tests/failures")).unwrap();
     workspace.write(
         "tests/test_cluster.py",
         listing("python").replace(r#""regress","#, r#""regress", "--neighbours=1","#),
     );
-    let workflow = listing("yaml")
-        .replace("--seed random", "--seed 1000000")
-        .replace(">\n          ", "")
-        .replace("\n          --", " --");
+    let workflow = listing("yaml").replace("--seed random --for 5m", "--seeds 0..20");
     let steps = workflow.lines().filter_map(|line| line.trim().strip_prefix("- run: rumormill "));
     let [regress, search] = steps.collect::<Vec<_>>()[..] else { panic!("{workflow}") };
-    let (regress, search) = (
-        format!("rumormill {regress} --neighbours 1"),
-        format!("rumormill {search} --node-count 2 --jobs 1"),
-    );
+    let regress = format!("rumormill {regress} --neighbours 1");
+    let search = format!("rumormill {search} --nemesis crash --budget 10runs --jobs 1");
     let codes = || [shell(&workspace, &regress).code, shell(&workspace, "pytest -q").code];
 
-    use_node("forwards_once.py");
+    workspace.write("server.py", server.replace("os.fsync(FOLDER)", "pass"));
     assert_eq!(codes(), [64, 1], "an empty folder");
     let found = shell(&workspace, &search);
-    assert!(found.code == 1 && workspace.read("reports/seeds.xml").contains("Shrunk from"), "{found:?}");
-    assert_eq!(workspace.shell("cp failures/*.json tests/failures").code, 0);
+    assert!(found.code == 1 && workspace.read("reports/hunt.xml").contains("<failure"), "{found:?}");
+    assert_eq!(workspace.shell("cp failures/*.small.json tests/failures").code, 0);
     assert_eq!(codes(), [1, 1]);
 
-    use_node("forwards_again.py");
+    workspace.write("server.py", server);
     assert_eq!(codes(), [0, 0]);
-    assert_eq!(shell(&workspace, &search.replace("--for 5m", "--for 0s")).code, 0);
+    assert_eq!(shell(&workspace, &search.replace("0..20", "0..1")).code, 0);
 
     // The failure of a built-in protocol is not fixed by a program.
     run(&workspace, "shrink lossy-without-repair --out tests/failures/gossip.json");
     let mixed = shell(&workspace, &regress);
-    assert!(mixed.code == 1 && mixed.contains("1 of 3 saved failures still fails · 2 pass"), "{mixed:?}");
+    assert!(mixed.code == 1 && mixed.contains("1 of 2 saved failures still fails"), "{mixed:?}");
 }
 
 #[test]

@@ -17,10 +17,11 @@ pub(super) fn test_libraries() -> Outcome {
 /// Writes, checks and tests both templates.
 pub(super) fn test_new_crates() -> Outcome {
     let folder = root().join("target/new-crates");
-    _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let mut printed = String::new();
     for (name, options) in [("my-node", &[][..]), ("my-register", &["--example", "consensus"])] {
+        // The folder `target` stays, because the test of the Rust tutorial has built the simulator in it.
+        _ = std::fs::remove_dir_all(folder.join(name));
         output(
             background(built("rumormill")).current_dir(&folder).args(["new", "--crate", name]).args(options),
         )?;

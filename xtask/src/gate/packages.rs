@@ -1,4 +1,6 @@
 //! The step that checks what is distributed: the four crates, the wheel and the archive. It compiles nothing.
+//!
+//! It runs the two scripts that docs/guides/installing.md shows.
 
 use super::{Outcome, built, command, output};
 

@@ -1,0 +1,237 @@
+//! Rules for the manual: every code block is tested, every command is valid, and every link has a target.
+//!
+//! This runs the commands of the README. `tests/long/manual.rs` runs those of all other pages.
+
+mod blocks;
+mod session;
+
+use std::path::Path;
+
+use blocks::{Block, Comparison, Kind, list_pages, parse_blocks, read};
+use session::Session;
+
+use crate::program::{TRACING, find_usage_error, skip_without};
+use crate::support::root;
+
+/// The commands that may be marked as not run, outside the pages of measurements.
+const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
+
+/// Returns the pages whose code blocks must be tested.
+pub(crate) fn manual_pages() -> Vec<String> {
+    [list_pages("docs"), vec!["README.md".to_owned()]].concat()
+}
+
+fn all_pages() -> Vec<String> {
+    let others =
+        ["ARCHITECTURE", "CHANGELOG", "CONTRIBUTING", "SECURITY", "contrib/README", "examples/README"];
+    manual_pages().into_iter().chain(others.map(|name| format!("{name}.md"))).collect()
+}
+
+#[test]
+fn the_commands_of_the_readme_work() {
+    if skip_without(&["bash", "python3", TRACING]) {
+        return;
+    }
+    // `cargo test` is what runs this test.
+    let cargo = r#"cargo() { [ "$*" = test ] || { [ "$1 $2" = "run --" ] && rumormill "${@:3}"; }; }"#;
+    Session::new(cargo).run_page("README.md");
+}
+
+#[test]
+#[should_panic(expected = "cannot run")]
+fn a_command_with_a_wrong_path_is_noticed() {
+    Session::new("").run_script("rumormill run scenarios/no-such-file.json 2>&1 | tail -n 1");
+}
+
+#[test]
+#[should_panic(expected = "another verdict")]
+fn output_that_varies_must_keep_its_verdict() {
+    Session::new("").run_console("$ rumormill run quickstart\nFAIL\n", Comparison::Verdict);
+}
+
+/// Returns why a block of a page is not tested, if it is not. `later` are the blocks after it.
+fn find_gap(page: &str, block: &Block, later: &[Block]) -> Option<&'static str> {
+    let unindent = |text: &str| text.lines().map(|line| format!("\n{}", line.trim())).collect::<String>();
+    let has_line =
+        |starts: &[&str]| block.text.lines().any(|line| starts.iter().any(|start| line.starts_with(start)));
+    let (is_tested, gap) = match &block.kind {
+        Kind::Console(_) | Kind::Script => return None,
+        Kind::File(_) => (
+            later.iter().any(|block| matches!(block.kind, Kind::Console(_) | Kind::Script)),
+            "no command follows this file",
+        ),
+        Kind::Excerpt(path) => (unindent(&read(path)).contains(&unindent(&block.text)), "its file differs"),
+        Kind::TestedBy(path) => (read(path).contains(page), "its test does not name this page"),
+        Kind::NotRun => (
+            page.starts_with("docs/measurements/") || has_line(&UNRUNNABLE_COMMANDS),
+            "a test could run this",
+        ),
+        Kind::Doctest => {
+            (read("src/lib.rs").contains(&format!("(\"../{page}\")")), "src/lib.rs lacks this page")
+        }
+        Kind::Text => (!has_line(&["$ ", "rumormill ", "cargo "]), "a command is shown as text"),
+        Kind::Untested => (false, "nothing tests this block"),
+    };
+    (!is_tested).then_some(gap)
+}
+
+#[test]
+fn every_code_block_is_tested() {
+    let mut gaps = String::new();
+    for page in manual_pages() {
+        let blocks = parse_blocks(&read(&page));
+        for (index, block) in blocks.iter().enumerate() {
+            if let Some(gap) = find_gap(&page, block, &blocks[index + 1..]) {
+                gaps += &format!("{page}:{}: {gap}\n", block.lines.start);
+            }
+        }
+    }
+    assert!(gaps.is_empty(), "{gaps}docs/changing.md says how to test a block");
+}
+
+#[test]
+fn each_kind_of_untested_block_is_noticed() {
+    for start in [
+        "```toml",
+        "```rust",
+        "```rust,ignore",
+        "```text",
+        "<!-- file: a.json -->\n```json",
+        "<!-- from: Cargo.toml -->\n```toml",
+        "<!-- tested by: Cargo.toml -->\n```sh",
+        "<!-- not run: slow -->\n```sh",
+    ] {
+        let blocks = parse_blocks(&format!("{start}\nrumormill list\n```\n"));
+        assert!(find_gap("docs/guides/new.md", &blocks[0], &[]).is_some(), "{start}");
+    }
+}
+
+/// Splits a line of shell into words, up to a pipe, a redirection, the end of the command or a comment. Returns `None` if a quote is open.
+fn words_of(line: &str) -> Option<Vec<String>> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut letters = line.chars();
+    while let Some(letter) = letters.next() {
+        match (quote, letter) {
+            (Some(open), _) if open == letter => quote = None,
+            (Some('\''), _) => word.get_or_insert_default().push(letter),
+            (_, '\\') => word.get_or_insert_default().extend(letters.next()),
+            (Some(_), _) => word.get_or_insert_default().push(letter),
+            (None, '\'' | '"') => (quote, word) = (Some(letter), Some(word.unwrap_or_default())),
+            (None, ' ') => words.extend(word.take()),
+            (None, '|' | '>' | '<' | ';' | '&' | ')') => break,
+            (None, '#') if word.is_none() => break,
+            (None, _) => word.get_or_insert_default().push(letter),
+        }
+    }
+    words.extend(word);
+    quote.is_none().then_some(words)
+}
+
+/// Returns the commands of rumormill in the code blocks of a page, and those with options in its sentences.
+fn quoted_commands(page: &str) -> Vec<String> {
+    let mut commands = Vec::new();
+    for block in parse_blocks(page) {
+        if ["sh", "console"].contains(&block.language.as_str()) {
+            assert!(!block.text.ends_with("\\\n"), "this command is cut: {}", block.text);
+            let prompt = if block.language == "console" { "$ " } else { "" };
+            let joined = block.text.replace("\\\n", "").replace(" 2>&1", "");
+            commands.extend(
+                joined.lines().filter_map(|line| line.trim().strip_prefix(prompt)).map(str::to_owned),
+            );
+        }
+    }
+
+    let spans = page.lines().flat_map(|line| line.split('`').skip(1).step_by(2));
+    // A span with a placeholder, such as FILE, is no complete command.
+    let is_complete =
+        |span: &&str| span.contains(" -") && !span.contains(char::is_uppercase) && !span.contains("...");
+    commands.extend(spans.filter(is_complete).map(str::to_owned));
+    commands.retain(|command| command.starts_with("rumormill "));
+    commands
+}
+
+#[test]
+fn no_quoted_command_is_cut_or_refused() {
+    let mut refused = String::new();
+    for page in all_pages() {
+        for command in quoted_commands(&read(&page)) {
+            let words = words_of(&command).unwrap_or_else(|| panic!("{page}: a quote is open: {command}"));
+            refused.extend(find_usage_error(words).map(|error| format!("{page}: {command}\n{error}")));
+        }
+    }
+    assert!(refused.is_empty(), "{refused}");
+}
+
+#[test]
+fn commands_are_found_in_blocks_and_sentences() {
+    let page = "Try `rumormill a -x`.\n\n    rumormill b \\\n    -y\n\n```console\n$ rumormill c\n```\n";
+    assert_eq!(quoted_commands(page), ["rumormill b     -y", "rumormill c", "rumormill a -x"]);
+}
+
+#[test]
+#[should_panic(expected = "this command is cut")]
+fn a_cut_command_is_noticed() {
+    quoted_commands("```console\n$ rumormill run x.json \\\n```\n");
+}
+
+/// Returns whether a page has a heading with this anchor, as GitHub makes it.
+fn has_anchor(page: &Path, anchor: &str) -> bool {
+    let to_anchor = |heading: &str| {
+        let kept = heading.trim().chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c));
+        kept.collect::<String>().to_lowercase().replace(' ', "-")
+    };
+    let text = std::fs::read_to_string(page).unwrap();
+    text.lines()
+        .filter(|line| line.starts_with('#'))
+        .any(|line| to_anchor(line.trim_start_matches('#')) == anchor)
+}
+
+#[test]
+fn links_between_pages_point_to_existing_files_and_headings() {
+    let mut dead = Vec::new();
+    for path in all_pages().into_iter().map(|page| root().join(page)) {
+        let page = std::fs::read_to_string(&path).unwrap();
+        for link in page.split("](").skip(1).map(|rest| rest.split(')').next().unwrap()) {
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+            // The published package has no screenshots and no CI files.
+            if link.starts_with("https://") || (file.ends_with(".png") && !root().join(".ci").exists()) {
+                continue;
+            }
+            let target = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
+            if !target.exists() || !(anchor.is_empty() || has_anchor(&target, anchor)) {
+                dead.push(format!("{} links to {link}", path.display()));
+            }
+        }
+    }
+    assert!(dead.is_empty(), "{}", dead.join("\n"));
+}
+
+#[test]
+fn pages_that_messages_and_comments_name_exist() {
+    let mut dead = String::new();
+    for (file, text) in crate::tidy::library()
+        .into_iter()
+        .chain(["template", "examples"].into_iter().flat_map(crate::tidy::sources))
+    {
+        for word in text.split(|c: char| !c.is_ascii_alphanumeric() && !"/.#-_".contains(c)) {
+            let link = word.trim_end_matches('.');
+            let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
+            if !page.starts_with("docs/") || !page.ends_with(".md") {
+                continue;
+            }
+            let target = root().join(page);
+            if !target.exists() || !(anchor.is_empty() || has_anchor(&target, anchor)) {
+                dead += &format!("{file} names {link}\n");
+            }
+        }
+    }
+    assert!(dead.is_empty(), "{dead}");
+}
+
+#[test]
+fn the_index_links_to_every_page() {
+    let index = read("docs/README.md");
+    let mut missing = list_pages("docs");
+    missing.retain(|page| page != "docs/README.md" && !index.contains(&page.replace("docs/", "](")));
+    assert!(missing.is_empty(), "docs/README.md lacks {missing:?}");
+}
