@@ -36,6 +36,7 @@ pub(super) struct Episode {
     suspect_at: Time,
     /// The time by which candidates are moved towards the start of the run.
     shift: Span,
+    extent: Extent,
 }
 
 impl Episode {
@@ -65,7 +66,7 @@ impl Episode {
         let fault_ends = faults.iter().map(|fault| end_of(fault).unwrap_or(fault.at + MARGIN));
         let end = round_up(request_ends.chain(fault_ends).max()?, 1);
         let scenario = cut_at(&Scenario { operations: Some(operations), faults, ..scenario.clone() }, end);
-        Some(Episode { scenario, suspect_at, shift })
+        Some(Episode { scenario, suspect_at, shift, extent })
     }
 
     /// Returns the episode at the start of a run.
@@ -80,6 +81,7 @@ impl Episode {
     }
 
     /// Returns the candidate with its faults at the same step of the probe's run. `rank` is the number of more similar steps to skip.
+    /// A narrow episode keeps only the first fault that hit its requests.
     pub(super) fn to_aimed_candidate(&self, clues: &Clues, rank: usize) -> Option<Scenario> {
         let mut trigger = self.find_trigger()?.clone();
         let activity = clues.record.activity.as_ref()?;
@@ -92,6 +94,10 @@ impl Episode {
 
         let mut candidate = self.to_candidate();
         let old_at = self.advance(old.at);
+        // The probe had no faults, so an earlier one would change the path of the request again.
+        candidate
+            .faults
+            .retain(|fault| fault.at == old_at || (self.extent == Extent::Wide && fault.at > old_at));
         let follow = |time: Time| if time < old_at { time } else { new.at + time.since(old_at) };
         let mut end = new.at + MARGIN;
         for operation in candidate.operations.iter_mut().flatten() {
