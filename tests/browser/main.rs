@@ -622,18 +622,4 @@ fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --set network.loss=0.06 --out after");
     workspace.rumormill("compare before after --html compare.html");
     take("compare.html", "seeing-comparison.png", 900);
-    workspace.rumormill("new two-regions --regions 2");
-    let drawing = |name: &str| docs.join(name).display().to_string();
-    for (command, name) in [
-        ("view quickstart --until 22s", "quickstart.svg"),
-        ("view two-regions.json", "regions.svg"),
-        ("compare gossip:fanout=4 flood relay plumtree push-pull --loss 0.02 --within 2s", "protocols.svg"),
-        (
-            "view failure-detector --set protocol.swim.suspicion=1 --set workload.membership.time_limit=2min --set faults=[]",
-            "membership.svg",
-        ),
-    ] {
-        workspace.rumormill(&format!("{command} --svg {}", drawing(name)));
-        println!("{}", drawing(name));
-    }
 }
