@@ -429,6 +429,19 @@ fn a_request_is_followed_through_three_tiers_and_its_retry() {
 }
 
 #[test]
+fn an_answer_is_lost_in_a_reset() {
+    let Some(workspace) = system("") else { return };
+    let faults = json!([{ "at": "400ms", "for": "200ms", "fault": { "reset": { "nodes": ["store"], "on": "send" } } }]);
+    let command = format!("cp FIXTURES/tiers/* .; \"$RUMORMILL\" run kill.json --set 'faults={faults}'");
+    check(
+        &workspace,
+        &command,
+        &["claim /id00007", "the answer is lost", "claim /id00007 → taken"],
+        &["yours"],
+    );
+}
+
+#[test]
 fn a_diagram_goes_on_until_the_check_that_cites_an_earlier_request() {
     let tables = r#"[roles.db]
 ready = 'true'

@@ -50,6 +50,8 @@ pub(super) enum SegmentKind {
     Data,
     Close,
     Reset,
+    /// A reset whose sequence number shows that its sender has written data which no packet has carried.
+    ResetWithLoss,
 }
 
 /// What a packet means.
@@ -179,20 +181,23 @@ impl Connections {
         self.read(&body.body(), arrival)
     }
 
-    /// Reads the next packet of the run. Returns `None` for other messages, for acknowledgements, and for data that has arrived before.
+    /// Reads the next packet of the run. Returns `None` for other messages, for acknowledgements, and for a segment that has arrived before
+    /// or waits for an earlier one.
     pub(super) fn read(&mut self, body: &str, arrival: Arrival) -> Option<Segment> {
         let packet = Packet::parse(body)?;
-        let kind = packet.kind;
         let connection = self.find_or_add(&packet);
         let sender = if packet.from == connection.client { Side::Client } else { Side::Server };
 
+        let has_lost_data = packet.kind == SegmentKind::Reset
+            && connection.streams[sender as usize].next_seq.is_some_and(|next| next < packet.seq);
+        let kind = if has_lost_data { SegmentKind::ResetWithLoss } else { packet.kind };
         let messages = match kind {
             SegmentKind::Open | SegmentKind::Accept => {
                 connection.streams[sender as usize].next_seq.get_or_insert(packet.seq.wrapping_add(1));
                 Vec::new()
             }
             SegmentKind::Data | SegmentKind::Close => connection.receive(sender, packet, arrival)?,
-            SegmentKind::Reset => Vec::new(),
+            SegmentKind::Reset | SegmentKind::ResetWithLoss => Vec::new(),
         };
         Some(Segment {
             connection: connection.number,
@@ -256,6 +261,6 @@ impl Connection {
         {
             messages.extend(first.remove().messages);
         }
-        Some(messages)
+        (!waiting.contains_key(&packet.seq)).then_some(messages)
     }
 }

@@ -4,7 +4,6 @@
 
 use super::analysis::{Analysis, Role};
 use super::candidates::{Candidate, Subject};
-use super::contrast::FEW;
 use super::flows::steps::Steps;
 use super::identifiers::find_values;
 use super::labels::Content;
@@ -106,7 +105,7 @@ fn adds_to_calls(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'
     let entry = &analysis.entries[candidate.position];
     match candidate.subject {
         Subject::Note(_, Note::Log, series)
-            if series.count > FEW && candidate.position < steps.list[0].place =>
+            if series.count > 1 && candidate.position < steps.list[0].place =>
         {
             false
         }

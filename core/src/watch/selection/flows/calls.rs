@@ -161,7 +161,9 @@ impl<'a> SegmentReader<'_, 'a> {
         }
 
         match (kind, sender) {
-            (SegmentKind::Close | SegmentKind::Reset, _) => self.end_connection(),
+            (SegmentKind::Close | SegmentKind::Reset | SegmentKind::ResetWithLoss, _) => {
+                self.end_connection()
+            }
             _ if !messages.is_empty() => {}
             (SegmentKind::Open, _) => {
                 let index = self.state.handshake.unwrap_or_else(|| self.add_call(Effect::Prepares));
@@ -259,6 +261,12 @@ impl<'a> SegmentReader<'_, 'a> {
             call.is_error = true;
         } else if is_open || transaction.is_some() {
             let text = match (kind, sender) {
+                (SegmentKind::ResetWithLoss, Side::Server) => {
+                    "the answer is lost, because the connection is reset"
+                }
+                (SegmentKind::ResetWithLoss, Side::Client) => {
+                    "the next request is lost, because the connection is reset"
+                }
                 (SegmentKind::Reset, _) => "the connection is reset",
                 _ if transaction.is_some() => "the connection closes, with an open transaction",
                 (_, Side::Client) => "gives up, and closes the connection",

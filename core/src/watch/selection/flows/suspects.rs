@@ -158,7 +158,7 @@ fn is_unconfirmed_change(flows: &Flows<'_>, index: usize) -> bool {
     let mut chain =
         std::iter::successors(Some(index), |call| flows.owners[*call].parent).map(|call| &flows.calls[call]);
     is_change
-        && call.response.is_some()
+        && call.request.is_some_and(|leg| leg.has_arrived())
         && !call.is_error
         && chain.any(|call| call.break_off.is_some() || call.is_error)
 }
