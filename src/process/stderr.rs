@@ -164,12 +164,15 @@ impl StderrLog {
         }
     }
 
-    /// Ends the current line, if one has begun, so that lines from another source can be added.
+    /// Adds a whole line from another source. A line that has begun on stderr goes on afterwards.
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-    pub(super) fn end_open_line(&mut self) {
-        if self.is_mid_line || !self.partial_line.is_empty() {
-            self.add(b"\n");
-        }
+    pub(super) fn insert_line(&mut self, line: &[u8]) {
+        let open_line = std::mem::take(&mut self.open_line);
+        let partial_line = std::mem::take(&mut self.partial_line);
+        self.is_mid_line = false;
+        self.add(line);
+        self.open_line = open_line;
+        self.partial_line = partial_line;
     }
 
     /// Treats the current line as complete.

@@ -442,6 +442,21 @@ fn an_answer_is_lost_in_a_reset() {
 }
 
 #[test]
+fn a_call_that_hangs_stands_where_it_is_sent() {
+    let Some(workspace) = system("") else { return };
+    let faults = json!([{ "at": "530ms", "for": "1400ms", "fault": { "pause": ["store"] } }]);
+    let command = format!(
+        "cp FIXTURES/tiers/* .; sed -i s/1s/2s/ rumormill.toml; \"$RUMORMILL\" run kill.json --set 'faults={faults}'"
+    );
+    check(
+        &workspace,
+        &command,
+        &["store is paused", "<connect> (held up until 1.930 s)", "502"],
+        &["<connect> → ok"],
+    );
+}
+
+#[test]
 fn a_diagram_goes_on_until_the_check_that_cites_an_earlier_request() {
     let tables = r#"[roles.db]
 ready = 'true'
@@ -473,17 +488,24 @@ fn a_server_explains_its_refusal_only_in_a_log_file() {
 fn lines_in_log_files_are_drawn_and_searched_but_data_is_not() {
     let tables = r#"logs.never = ['^panic']
 roles.web.ready = 'true'
-roles.web.run = '''cd $RUMORMILL_DATA; sleep 0.5; echo panic as data >> wal.log; echo WARN twice | tee -a web.log
-sleep 0.5; echo panic at last >> web.log; sleep 100'''"#;
+roles.web.run = '''cd $RUMORMILL_DATA; sleep 0.5; echo panic as data >> store.log; echo WARN twice | tee -a server.log
+sleep 0.5; echo panic at last >> server.log; sleep 100'''"#;
     let Some(workspace) = system(tables) else { return };
     let output = check(
         &workspace,
         "\"$RUMORMILL\" test --trace trace.jsonl",
-        &["to data/wal.log", "✗"],
-        &["to data/web.log"],
+        &["to data/store.log", "✗"],
+        &["to data/server.log"],
     );
     assert_says(&output, 1, &["matches logs.never: panic at last"]);
     assert_eq!(workspace.read("trace.jsonl").matches(r#""text": "WARN twice""#).count(), 1);
+}
+
+#[test]
+fn a_line_in_a_log_file_does_not_cut_one_on_stdout() {
+    let role = "roles.web = { ready = 'true', run = 'sleep 0.5; printf FATAL:; echo fine >> web.log; sleep 0.1; echo torn; sleep 100' }";
+    let Some(workspace) = system(&format!("logs.never = ['^FATAL:torn']\n{role}")) else { return };
+    assert_says(&workspace.run(["test"]), 1, &["matches logs.never: FATAL:torn"]);
 }
 
 #[test]

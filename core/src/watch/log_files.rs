@@ -4,15 +4,24 @@
 const WORDS_OF_DATA: [&str; 9] =
     ["aof", "append", "commit", "data", "journal", "oplog", "raft", "txn", "wal"];
 
-/// Returns whether the text that a server writes to this path is part of its log.
+/// Words in the name of a file which say that it is a log, even in the data folder.
+const WORDS_OF_LOGS: [&str; 8] = ["access", "app", "debug", "err", "error", "server", "stderr", "stdout"];
+
+/// Returns whether the text that a server writes to this path is part of its log. Paths in the data folder begin with `data/`.
 pub fn is_log_file(path: &str) -> bool {
     let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
-    if path.starts_with("/var/log/") || folder.rsplit('/').next() == Some("logs") {
-        return true;
+    let has_word = |words: &[&str]| {
+        name.split(|c: char| !c.is_ascii_alphabetic())
+            .any(|word| words.iter().any(|known| word.eq_ignore_ascii_case(known)))
+    };
+    let is_in_log_folder = matches!(folder.rsplit('/').next(), Some("log" | "logs"));
+    match name.rsplit_once('.') {
+        _ if path.starts_with("/var/log/") => true,
+        Some((stem, "log" | "err")) if stem.contains(char::is_alphabetic) && !has_word(&WORDS_OF_DATA) => {
+            !path.starts_with("data/") || is_in_log_folder || has_word(&WORDS_OF_LOGS)
+        }
+        Some(_) | None => false,
     }
-    let Some((stem, "log" | "err")) = name.rsplit_once('.') else { return false };
-    let mut words = stem.split(|c: char| !c.is_ascii_alphabetic());
-    stem.contains(char::is_alphabetic) && !words.any(|word| WORDS_OF_DATA.contains(&word))
 }
 
 #[cfg(test)]
@@ -22,13 +31,19 @@ mod tests {
     #[test]
     fn logs_are_told_from_files_with_data() {
         for path in
-            ["/var/log/syslog", "/var/log/nginx/error.log", "./app.log", "data/db.err", "/opt/x/logs/x.out"]
+            ["/var/log/syslog", "/var/log/nginx/error.log", "./app.log", "data/db.err", "data/log/pg.log"]
         {
             assert!(is_log_file(path), "{path}");
         }
-        for path in
-            ["data/log", "data/000012.log", "data/wal.log", "data/raft-3.log", "/var/logo", "data/catalog"]
-        {
+        for path in [
+            "data/log",
+            "data/000012.log",
+            "data/store.log",
+            "./logs/WAL.log",
+            "data/raft-3.log",
+            "/var/logo",
+            "data/catalog",
+        ] {
             assert!(!is_log_file(path), "{path}");
         }
     }

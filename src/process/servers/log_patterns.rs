@@ -65,6 +65,17 @@ impl LogPatterns {
         lock(&self.matches).is_closed = true;
     }
 
+    /// Lets `insert` log whole lines of a node, without cutting the line that the node has begun.
+    pub(super) fn with_open_line_aside(&self, node: NodeId, insert: impl FnOnce()) {
+        let open_line = lock(&self.matches).open_lines.swap_remove(&node);
+        let is_continued = std::mem::take(&mut lock(&self.matches).is_continued);
+        insert();
+
+        let matches = &mut *lock(&self.matches);
+        matches.open_lines.insert(node, open_line.unwrap_or_default());
+        matches.is_continued = is_continued;
+    }
+
     pub(super) fn take_forbidden_line(&self) -> Option<ForbiddenLine> {
         lock(&self.matches).forbidden.take()
     }

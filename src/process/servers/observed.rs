@@ -80,12 +80,17 @@ impl Servers {
         }
 
         let log = &mut shell.process.stderr_log;
-        log.end_open_line();
         let printed = log.lines_of_step();
-        for line in text.split_inclusive(|byte| *byte == b'\n') {
-            if printed.is_empty() || !printed.contains(&clean_log_line(&decode_log_line(line))) {
-                log.add(line);
+        let mut insert = || {
+            for line in text.split_inclusive(|byte| *byte == b'\n') {
+                if printed.is_empty() || !printed.contains(&clean_log_line(&decode_log_line(line))) {
+                    log.insert_line(line);
+                }
             }
+        };
+        match &self.log_patterns {
+            Some(patterns) => patterns.with_open_line_aside(node, insert),
+            None => insert(),
         }
     }
 }

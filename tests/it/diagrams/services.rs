@@ -250,7 +250,9 @@ fn a_long_statement_keeps_its_condition_and_its_result() {
         "/buy",
         &[(
             0,
-            &format!(r#"SELECT {columns} FROM "shop_item" WHERE "shop_item"."id" = 3 FOR UPDATE"#),
+            &format!(
+                r#"/* a view */ SELECT {columns} FROM "shop_item" WHERE "shop_item"."id" = 3 FOR UPDATE"#
+            ),
             "8",
             b'I',
         )],

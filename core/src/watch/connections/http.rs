@@ -9,7 +9,10 @@ use crate::base::text::format_count;
 const READING_METHODS: [&str; 3] = ["GET", "HEAD", "OPTIONS"];
 const WRITING_METHODS: [&str; 4] = ["POST", "PUT", "PATCH", "DELETE"];
 /// How the names of the headers begin that libraries and proxies add to any request.
-const USUAL_REQUEST_HEADERS: &str = "accept authorization connection content- expect host keep-alive sec- trace transfer- user-agent via x-forwarded- x-real-ip";
+const USUAL_REQUEST_HEADERS: &str = "accept connection content- expect host keep-alive sec- trace transfer- user-agent via x-forwarded- x-real-ip";
+/// Parts of the names of headers with credentials.
+const SECRET_HEADERS: [&str; 7] =
+    ["access-token", "api-key", "api-token", "auth", "cookie", "csrf", "secret"];
 /// Frameworks add many headers to a response, so only those are shown whose names begin like this.
 const SHOWN_RESPONSE_HEADERS: &str = "age idempoten location retry-after x-cache";
 /// Maximum length of the headers of a message, in bytes.
@@ -130,7 +133,9 @@ impl Http {
 fn is_shown(header: &str, sender: Side) -> bool {
     let is_among = |starts: &str| starts.split(' ').any(|start| header.starts_with(start));
     match sender {
-        Side::Client => !is_among(USUAL_REQUEST_HEADERS),
+        Side::Client => {
+            !is_among(USUAL_REQUEST_HEADERS) && !SECRET_HEADERS.iter().any(|part| header.contains(part))
+        }
         Side::Server => is_among(SHOWN_RESPONSE_HEADERS),
     }
 }

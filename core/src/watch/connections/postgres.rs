@@ -169,7 +169,9 @@ impl Postgres {
                 }
             }
             (b'E', _) => {
-                messages.push(Message::new(MessageKind::Error, &describe_error(body)));
+                self.results.push(describe_error(body));
+                messages
+                    .push(Message::new(MessageKind::Error, &std::mem::take(&mut self.results).join("; ")));
                 self.end_failed_request();
             }
             (b'Z', _) => {

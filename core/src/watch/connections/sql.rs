@@ -64,8 +64,21 @@ pub(super) fn with_parameters(statement: &str, marker: u8, parameters: &[String]
 }
 
 pub(super) fn to_request(statement: &str) -> Message {
-    let statement = statement.trim().trim_end_matches(';');
+    let statement = without_leading_comments(statement).trim_end().trim_end_matches(';');
     Message::new(MessageKind::Request(find_effect(&statement.to_ascii_lowercase())), statement)
+}
+
+fn without_leading_comments(mut statement: &str) -> &str {
+    loop {
+        statement = statement.trim_start();
+        let split = [("--", "\n"), ("/*", "*/")]
+            .iter()
+            .find_map(|(start, end)| statement.strip_prefix(start)?.split_once(end));
+        match split {
+            Some((_, rest)) if !rest.trim().is_empty() => statement = rest,
+            Some(_) | None => return statement,
+        }
+    }
 }
 
 fn find_effect(statement: &str) -> Effect {
@@ -87,10 +100,11 @@ fn find_effect(statement: &str) -> Effect {
             Effect::Prepares
         }
         Some("set") => Effect::Controls,
-        Some("select") if statement == "select 1" || has_any(&["pg_catalog.", "@@", "version()"]) => {
+        Some("select") if statement == "select 1" || has_any(&["pg_catalog.", "select @@", "version()"]) => {
             Effect::Prepares
         }
         Some("select") => Effect::Reads,
+        Some("with") if !has_any(&["insert", "update", "delete"]) => Effect::Reads,
         Some("show" | "deallocate" | "ping") | None => Effect::Prepares,
         Some(_) => Effect::Writes,
     }
@@ -160,6 +174,7 @@ impl Rows {
     pub(super) fn into_text(self) -> String {
         match self.count {
             0 => "no rows".to_owned(),
+            count if self.text.trim_matches([' ', '|']).is_empty() => format_count(count, "row"),
             1 => self.text,
             count => format!("{}: {}", format_count(count, "row"), self.text),
         }

@@ -4,6 +4,7 @@
 
 use super::analysis::{Analysis, Role};
 use super::candidates::{Candidate, Subject};
+use super::contrast::FEW;
 use super::flows::steps::Steps;
 use super::identifiers::find_values;
 use super::labels::Content;
@@ -36,6 +37,11 @@ pub(super) fn adapt<'a>(
     let cited = nearest.clone().filter(is_required).collect();
     if !steps.flows.is_service {
         let mut proposals = Proposals { cited, ..proposals.clone() };
+        // What a server stores for a retry follows no event of the request, so no rule ties it to that.
+        let stored = nearest.filter(|candidate| {
+            matches!(candidate.subject, Subject::Note(node, Note::File { .. }, _) if steps.is_serving(node, analysis.entries[candidate.position].at))
+        });
+        proposals.stages[0].splice(..0, stored.take(FEW));
         for stage in &mut proposals.stages {
             stage.retain(|candidate| {
                 !matches!(candidate.subject, Subject::Note(_, Note::Log, _))
@@ -66,7 +72,9 @@ fn list_faults<'a>(
     steps: &Steps<'_>,
 ) -> Vec<&'a Candidate> {
     let is_fault = |candidate: &&Candidate| match candidate.subject {
-        Subject::Life(_, life) => !matches!(life, Life::Restarts | Life::Resumes | Life::LosesWrites),
+        Subject::Life(_, life) => {
+            !matches!(life, Life::Starts | Life::Restarts | Life::Resumes | Life::LosesWrites)
+        }
         _ => matches!(candidate.subject, Subject::FaultBegins(_) | Subject::Deviation),
     };
     let all = proposals.rest.iter().copied().filter(is_fault);

@@ -585,13 +585,18 @@ impl<'a> RowWriter<'a> {
                     && is_of_client(&entries[item.position].body)
                     && self.lanes.contains(&CLIENT_LANE);
                 nodes.insert(if is_of_client { CLIENT_LANE } else { node });
-                self.shown.add(&entries[item.position].event, series.count);
+                self.shown.add(
+                    &entries[item.position].event,
+                    if self.steps.flows.is_service { 1 } else { series.count },
+                );
             }
         }
         let shape =
             Shape::Marks(if note == Note::Log { Mark::Log } else { Mark::Note }, Vec::from_iter(nodes));
         let remark = match note {
             Note::File { syncs: true, .. } => self.describe_sync(series.position),
+            // The repeats may belong to other requests.
+            _ if self.steps.flows.is_service => None,
             _ => self.describe_repeats(&series),
         };
         self.new_row(series.position, shape, label, &Vec::from_iter(remark))

@@ -109,6 +109,8 @@ struct ConnectionState {
     handshake: Option<usize>,
     transaction: Option<usize>,
     has_ended: bool,
+    /// Whether the latest data is a part of a response.
+    is_within_response: bool,
 }
 
 /// Returns the calls in the order in which they are first seen, and the serial numbers of their events.
@@ -160,6 +162,9 @@ impl<'a> SegmentReader<'_, 'a> {
             self.read_message(message);
         }
 
+        if *kind == SegmentKind::Data {
+            self.state.is_within_response = *sender == Side::Server && messages.is_empty();
+        }
         match (kind, sender) {
             (SegmentKind::Close | SegmentKind::Reset | SegmentKind::ResetWithLoss, _) => {
                 self.end_connection()
@@ -245,7 +250,8 @@ impl<'a> SegmentReader<'_, 'a> {
 
     fn end_connection(&mut self) {
         let Segment { kind, sender, .. } = *self.segment;
-        let ConnectionState { open_calls, latest, handshake, transaction, has_ended } = &mut *self.state;
+        let ConnectionState { open_calls, latest, handshake, transaction, has_ended, is_within_response } =
+            &mut *self.state;
         let Some(index) = latest.or(*handshake) else { return };
         let call = &mut self.calls[index];
         // A client may close its half of a connection directly after its request.
@@ -270,6 +276,9 @@ impl<'a> SegmentReader<'_, 'a> {
                 (SegmentKind::Reset, _) => "the connection is reset",
                 _ if transaction.is_some() => "the connection closes, with an open transaction",
                 (_, Side::Client) => "gives up, and closes the connection",
+                (_, Side::Server) if *is_within_response => {
+                    "the connection closes in the middle of the answer"
+                }
                 (_, Side::Server) => "the connection closes without an answer",
             };
             call.break_off = Some(Leg { passage: self.passage, text });

@@ -46,6 +46,8 @@ pub(in crate::watch::selection) struct Step<'a> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
+    /// A request is sent that then hangs on its way.
+    Departure,
     Request,
     Response,
     /// A request in one row with its response.
@@ -242,6 +244,21 @@ impl<'a> Steps<'a> {
             {
                 step.at = leg.passage.sent;
                 step.place = entries.partition_point(|entry| entry.at <= step.at).min(outage);
+            } else if part == Part::Request
+                && leg.has_arrived()
+                && leg.is_disturbed(MIN_HANG.max(self.analysis.usual_latency))
+            {
+                let at = leg.passage.sent;
+                steps.push(Step {
+                    place: entries.partition_point(|entry| entry.at <= at),
+                    at,
+                    part: Part::Departure,
+                    ..step
+                });
+                // Only the delay of a handshake matters.
+                if call.effect == Effect::Prepares && !call.is_error {
+                    break;
+                }
             }
             steps.push(step);
         }
@@ -306,6 +323,16 @@ impl<'a> Steps<'a> {
                 self.list.remove(last);
             }
         }
+    }
+
+    /// Returns whether a node works on a shown call of a main flow at this time.
+    pub(in crate::watch::selection) fn is_serving(&self, node: NodeId, at: Time) -> bool {
+        let Flows { calls, owners, suspects, .. } = self.flows;
+        self.calls.iter().filter(|index| suspects.main.contains(&owners[**index].flow)).any(|index| {
+            let call = &calls[*index];
+            let end = call.response.or(call.break_off).map_or(call.first.at, |leg| leg.passage.sent);
+            to_lane(call.callee) == node && (call.first.at..=end).contains(&at)
+        })
     }
 
     /// Returns whether a database answers a shown statement with an error at this time. Its log then only repeats that.

@@ -30,7 +30,7 @@ impl Steps<'_> {
         let Flows { calls, owners, flows, .. } = self.flows;
         let call = &calls[step.call];
         let text = match step.part {
-            Part::Request => self.describe_request(step.call),
+            Part::Departure | Part::Request => self.describe_request(step.call),
             Part::Both => {
                 format!("{} → {}", self.describe_request(step.call), self.describe_response(step.call))
             }
@@ -159,6 +159,9 @@ impl Steps<'_> {
         let call = &self.flows.calls[step.call];
         let passage = step.leg.passage;
         let mut remarks = Vec::new();
+        if step.part == Part::Departure {
+            return vec![format!("held up until {}", format.format(passage.at))];
+        }
         if matches!(step.part, Part::Request | Part::Both) {
             remarks.extend(self.describe_context(step.call));
         }
