@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    ExplicitRecorder, ExplicitScenario, Focus, Timeline, add_neighbours, with_fired_faults,
+    ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, Timeline, add_neighbours, with_fired_faults,
 };
 
 use crate::atomic_file::Draft;
@@ -208,6 +208,8 @@ pub(crate) fn combine_observers<'a, W: Write>(
 
 /// Serializes the report for the end of a trace. The replay command is omitted, because the trace may be read on another machine.
 fn serialize_report(report: &ReportSummary) -> String {
+    // A trace has ids, and not the names of a system's nodes.
+    let _ids = NodeLabels::show(Vec::new());
     let report = ReportSummary { replay: String::new(), ..report.clone() };
     serde_json::to_string(&report).expect("a result can be written as JSON")
 }

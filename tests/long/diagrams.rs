@@ -426,6 +426,15 @@ fn a_request_is_followed_through_three_tiers_and_its_retry() {
     let is_of_client =
         |line: &str| ["c0 -> ", " packet ", "tcp:80 PUT /id00007"].iter().all(|part| line.contains(part));
     assert_eq!(events.stdout.lines().filter(|line| is_of_client(line)).count(), 2, "{events:?}");
+
+    // Earlier releases have written the names of nodes into the evidence.
+    let trace = workspace.read("trace.jsonl");
+    assert!(trace.contains(r#""nodes":["n2"]"#));
+    workspace.write("older.jsonl", trace.replace(r#""nodes":["n2"]"#, r#""nodes":["front"]"#));
+    for name in ["trace", "older"] {
+        workspace.run(["view", &format!("{name}.jsonl"), "-o", &format!("{name}.html")]);
+        assert!(workspace.read(&format!("{name}.html")).contains("claim /id00007 → taken"));
+    }
 }
 
 #[test]

@@ -236,7 +236,7 @@ mod optional_nanos {
 }
 
 mod node_names {
-    use serde::{Deserialize, Deserializer, Serializer, de};
+    use serde::{Deserialize, Deserializer, Serializer};
 
     use crate::base::id::NodeId;
 
@@ -246,7 +246,8 @@ mod node_names {
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<NodeId>, D::Error> {
         let names = Vec::<String>::deserialize(deserializer)?;
-        names.iter().map(|name| name.parse().map_err(de::Error::custom)).collect()
+        // The traces of earlier releases have names such as "db", and do not say which nodes these are.
+        Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 }
 
