@@ -51,10 +51,11 @@ pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::scenario::system::{SystemChoices, with_drawn_system};
 pub use crate::sim::aimed_faults::aimed_hits;
 pub use crate::sim::continuation::with_next_observer;
+pub use crate::sim::fault::long_outage::MIN_LONG_OUTAGE_WINDOW;
 pub use crate::sim::fault::machine::{
     BadLookups, ChildKill, ClockStep, FullDisk, Hosts, LookupError, NewAddress,
 };
-pub use crate::sim::fault::program::words::name_program_fault;
+pub use crate::sim::fault::program::words::{FaultName, name_program_fault};
 pub use crate::sim::fault::program::{FaultNeed, FaultTiming, ProgramFault, program_fault};
 pub use crate::sim::fault::scope::{ACTION_TIME, FaultScope, LinkSet};
 pub use crate::sim::fault::swarm::DEFAULT_KINDS;

@@ -301,7 +301,7 @@ impl SocketTable {
         }
         if !self.is_local(packet.to.ip()) {
             if !self.loses_to_fault(&packet) {
-                self.note_open(&packet);
+                self.note_contact(&packet);
                 let host = names::address_to_node(packet.to.ip()).filter(|host| *host != self.node);
                 self.send_to_hosts(&packet, host);
             }
@@ -314,11 +314,12 @@ impl SocketTable {
         }
     }
 
-    /// If a packet asks another host for a connection, notes that, and whether that host has left the address.
-    fn note_open(&mut self, packet: &Packet) {
-        if packet.kind == PacketType::Open
-            && let Some(host) = names::address_to_node(packet.to.ip())
-        {
+    /// Notes a datagram for another host, or a request for a connection and whether that host has left the address.
+    fn note_contact(&mut self, packet: &Packet) {
+        let Some(host) = names::address_to_node(packet.to.ip()) else { return };
+        if packet.is_datagram() {
+            self.subnet.note_datagram(self.node, host);
+        } else if packet.kind == PacketType::Open {
             self.subnet.note_connect(self.node, host);
             if packet.to.ip() != self.subnet.address_of(host)
                 && let Some(connection) = self.connections.activate((packet.from, packet.to))

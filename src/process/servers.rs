@@ -296,15 +296,19 @@ impl Servers {
 
     fn run_task(&mut self, task: Task, ctx: &mut NodeContext<'_>) {
         let role = self.role_of(ctx.me());
-        let command = match task {
-            Task::Ready => role.ready.as_deref(),
-            Task::Setup => role.setup.as_deref(),
-            Task::Sync => Some("sync"),
-            Task::Action(index) => self.find_action(index).and_then(|(_, command)| command),
-            Task::Check => return self.step(StepInput::Script(&self.check_script()), ctx),
+        let to_script = |command: Option<&str>| Scripts::for_task(task, command.unwrap_or(":"));
+        let script = match task {
+            Task::Ready => to_script(role.ready.as_deref()),
+            Task::Setup => to_script(role.setup.as_deref()),
+            Task::Sync => to_script(Some("sync")),
+            Task::Action(index) => to_script(self.find_action(index).and_then(|(_, command)| command)),
+            Task::Check if !self.machines.processes.contains_key(&ctx.me()) => {
+                return self.interrupt_check(ctx.me());
+            }
+            Task::Check => self.check_script(),
             Task::Stop => return self.stop_for_upgrade(ctx),
         };
-        self.step(StepInput::Script(&Scripts::for_task(task, command.unwrap_or(":"))), ctx);
+        self.step(StepInput::Script(&(self.scripts.update_variables(ctx.me()) + &script)), ctx);
     }
 
     /// Lets a packet travel in the agenda, and not in the simulator's network. One to an unknown address is dropped.
@@ -510,9 +514,11 @@ impl Nodes for Servers {
         if self.take_over_booted(ctx) {
             return self.step(StepInput::Time, ctx);
         }
+        let old_address = self.machines.host.subnet().address_of(me);
         if let Err(error) = self.machines.start(&mut self.run, ctx) {
             return self.report_start_error(error, ctx);
         }
+        self.log_new_address(old_address, ctx);
         self.machines.processes[&me].allow_long_steps();
         self.note_start(me, ctx.host_time());
         let script = self.scripts.for_node(self.server_command(me), me);

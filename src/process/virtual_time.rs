@@ -17,7 +17,7 @@ use std::io;
 use std::path::Path;
 use std::sync::{Mutex, OnceLock};
 
-use rumormill_core::internal::LogQuote;
+use rumormill_core::internal::{LogQuote, ProcessEnd};
 
 use super::erased_workload::ErasedWorkload;
 use super::external_node::ExternalNode;
@@ -90,7 +90,7 @@ pub(crate) enum StartError {
     /// The process cannot be spawned.
     NotStarted(io::Error),
     /// The process has exited. The text is printed after the program's name.
-    Exited(String),
+    Exited(String, ProcessEnd),
     /// The process cannot be traced, or does not wait for input. The text is printed after the program's name.
     Unready(String),
 }
@@ -113,7 +113,7 @@ impl From<StartError> for UnsupportedProgram {
     fn from(error: StartError) -> UnsupportedProgram {
         match error {
             StartError::NotStarted(error) => UnsupportedProgram::NotStarted(error),
-            StartError::Exited(text) | StartError::Unready(text) => UnsupportedProgram::Unready(text),
+            StartError::Exited(text, _) | StartError::Unready(text) => UnsupportedProgram::Unready(text),
         }
     }
 }

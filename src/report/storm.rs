@@ -85,7 +85,7 @@ pub(crate) fn name_in_plural(kind: &FaultKind) -> &'static str {
         FaultKind::CutClients(_) => "cuts between clients and servers",
         FaultKind::Action(action) if action.name == UPGRADE => "rolling upgrades",
         FaultKind::Action(_) => "actions",
-        program_fault!() => name_program_fault(kind)[1],
+        program_fault!() => name_program_fault(kind).plural,
     }
 }
 

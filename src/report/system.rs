@@ -1,13 +1,16 @@
-//! What reports say about the parts of a system file: drawn settings, checks, and patterns in logs.
+//! What reports say about the parts of a system file: drawn settings, checks, patterns in logs, and excused exits.
 
 use super::terminal::{Row, join_facts};
+use crate::base::hash::IndexMap;
+use crate::base::text::format_count;
 use crate::deployment::Scalar;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 
 /// Returns the facts about a run, as (label, text). A run that does not pass needs only its settings.
 pub(super) fn list_facts(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {
-    let Some(system) = &scenario.system else { return Vec::new() };
+    let mut facts = Vec::from_iter(describe_excused_exits(summary).map(|text| ("restarted", text)));
+    let Some(system) = &scenario.system else { return facts };
     let settings = system
         .draw_settings(scenario.seed)
         .into_iter()
@@ -15,13 +18,25 @@ pub(super) fn list_facts(scenario: &Scenario, summary: &Summary) -> Vec<(&'stati
     let patterns = |wanted: bool| {
         join_facts(summary.reached.iter().filter(|(_, is_seen)| *is_seen == wanted).map(|(name, _)| name))
     };
-    let mut facts = vec![("settings", join_facts(settings))];
+    facts.push(("settings", join_facts(settings)));
     if summary.fingerprint(scenario).is_none() {
         let checks = join_facts(&summary.programs.passed_checks);
         facts.extend([("checks passed", checks), ("never seen", patterns(false)), ("seen", patterns(true))]);
     }
     facts.retain(|(_, text)| !text.is_empty());
     facts
+}
+
+fn describe_excused_exits(summary: &Summary) -> Option<String> {
+    let mut counts = IndexMap::<_, u64>::default();
+    for exit in &summary.programs.excused_exits {
+        *counts.entry(*exit).or_default() += 1;
+    }
+
+    let facts = counts
+        .iter()
+        .map(|((node, cause), count)| format!("{node} after {} on {cause}", format_count(*count, "exit")));
+    (!counts.is_empty()).then(|| join_facts(facts))
 }
 
 pub(super) fn to_rows(scenario: &Scenario, summary: &Summary) -> Vec<Row> {
@@ -32,9 +47,7 @@ pub(super) fn to_rows(scenario: &Scenario, summary: &Summary) -> Vec<Row> {
 pub(super) fn to_rows_of_seeds(scenario: &Scenario, reached: &[(&str, u64)]) -> Vec<Row> {
     let Some(system) = &scenario.system else { return Vec::new() };
     let seen = reached.iter().filter(|(_, count)| *count > 0);
-    let seen = join_facts(
-        seen.map(|(name, count)| format!("{name} in {}", crate::base::text::format_count(*count, "seed"))),
-    );
+    let seen = join_facts(seen.map(|(name, count)| format!("{name} in {}", format_count(*count, "seed"))));
     let facts = [("checks passed", join_facts(&system.checks)), ("seen", seen)];
     facts.iter().filter(|(_, text)| !text.is_empty()).map(|(label, text)| Row::text(label, text)).collect()
 }

@@ -15,7 +15,7 @@ mod aimed;
 mod cycles;
 mod duration;
 mod history;
-mod long_outage;
+pub(crate) mod long_outage;
 pub(crate) mod machine;
 mod names;
 mod nemesis;

@@ -164,9 +164,9 @@ impl DiskCall<'_, '_> {
                     self.find_open_file(fd)?.map(|file| self.disk().stat(&file.real, StatLayout::Stat));
                 Ok(words.map(|words| self.caller.answer_words(address, &words)))
             }
-            FileCall::Space { fd, address } => {
-                Ok(self.find_open_file(fd)?.map(|_| self.caller.answer_words(address, &self.disk().statfs())))
-            }
+            FileCall::Space { fd, address } => Ok(self
+                .find_open_file(fd)?
+                .map(|file| self.caller.answer_words(address, &self.disk().statfs(&file.path)))),
             FileCall::List { fd, address, capacity } => self.list_folder(fd, address, capacity),
             FileCall::WorkingFolder { address, capacity } => {
                 Ok(self.answer_working_folder(address, capacity))

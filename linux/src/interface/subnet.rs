@@ -19,11 +19,9 @@ pub struct Subnet(Arc<Mutex<Hosts>>);
 struct Hosts {
     all: BTreeSet<NodeId>,
     move_counts: BTreeMap<NodeId, u32>,
-    /// The hosts that have looked up the address of another one.
-    using_names: BTreeSet<NodeId>,
-    /// The hosts whose address another one has looked up.
-    looked_up: BTreeSet<NodeId>,
-    /// The hosts to which another one has connected before it had looked up any name.
+    /// Each host that has looked up the address of another one, with that other host.
+    lookups: BTreeSet<(NodeId, NodeId)>,
+    /// The hosts that another one has contacted before it had looked up their name.
     configured_by_address: BTreeSet<NodeId>,
 }
 
@@ -42,6 +40,10 @@ impl Subnet {
         *lock(&self.0).move_counts.entry(host).or_default() += 1;
     }
 
+    pub fn has_moves(&self) -> bool {
+        !lock(&self.0).move_counts.is_empty()
+    }
+
     pub fn count_moves(&self, host: NodeId) -> u32 {
         lock(&self.0).move_counts.get(&host).copied().unwrap_or(0)
     }
@@ -52,22 +54,28 @@ impl Subnet {
 
     pub fn note_lookup(&self, from: NodeId, to: NodeId) {
         if from != to {
-            let mut hosts = lock(&self.0);
-            hosts.using_names.insert(from);
-            hosts.looked_up.insert(to);
+            lock(&self.0).lookups.insert((from, to));
         }
     }
 
     pub fn note_connect(&self, from: NodeId, to: NodeId) {
         let mut hosts = lock(&self.0);
-        if from != to && !hosts.using_names.contains(&from) {
+        if from != to && !hosts.lookups.contains(&(from, to)) {
             hosts.configured_by_address.insert(to);
+        }
+    }
+
+    /// Notes a datagram. If its receiver has looked its sender up, it may be a reply, which needs no configuration.
+    pub fn note_datagram(&self, from: NodeId, to: NodeId) {
+        let may_be_reply = lock(&self.0).lookups.contains(&(to, from));
+        if !may_be_reply {
+            self.note_connect(from, to);
         }
     }
 
     /// Returns whether the other hosts have shown that they could find this one at a new address.
     pub fn is_found_by_name(&self, host: NodeId) -> bool {
         let hosts = lock(&self.0);
-        hosts.looked_up.contains(&host) && !hosts.configured_by_address.contains(&host)
+        hosts.lookups.iter().any(|(_, to)| *to == host) && !hosts.configured_by_address.contains(&host)
     }
 }

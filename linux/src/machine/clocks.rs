@@ -43,8 +43,7 @@ pub(crate) struct VdsoClock {
     uptime_at_zero: i64,
     /// How far the wall clock has moved against the monotonic clock. While this is unknown, each read of it is a system call.
     wall_offset_nanos: Option<i64>,
-    /// Whether each read of the wall clock is a system call anyway, because a fault counts them.
-    traps_wall_reads: bool,
+    wall_reads: WallReads,
     /// The virtual time of the last `advance_to`, in nanoseconds.
     set_at: u64,
     cpu_nanos_at_set: u64,
@@ -55,6 +54,13 @@ pub(crate) struct VdsoClock {
     /// Whether the table and the counter have changes that are not in the process's memory yet.
     is_table_outdated: bool,
     is_counter_outdated: bool,
+}
+
+/// Whether a fault counts the reads of the wall clock. Each of them must then be a system call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WallReads {
+    Counted,
+    Uncounted,
 }
 
 impl VdsoClock {
@@ -83,7 +89,7 @@ impl VdsoClock {
             skew_nanos,
             uptime_at_zero: FIRST_UPTIME_NANOS,
             wall_offset_nanos: None,
-            traps_wall_reads: false,
+            wall_reads: WallReads::Uncounted,
             set_at: 0,
             cpu_nanos_at_set: 0,
             charged_reads: 0,
@@ -97,7 +103,7 @@ impl VdsoClock {
     pub(crate) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
         Ok(VdsoClock {
             wall_offset_nanos: self.wall_offset_nanos,
-            traps_wall_reads: self.traps_wall_reads,
+            wall_reads: self.wall_reads,
             uptime_at_zero: self.uptime_at_zero,
             set_at: self.now(),
             cpu_nanos_at_set: self.read(ClockKind::Cpu),
@@ -131,9 +137,9 @@ impl VdsoClock {
         (self.wall_offset_nanos, self.is_table_outdated) = (Some(nanos), true);
     }
 
-    pub(crate) fn set_traps_wall_reads(&mut self, traps: bool) {
-        self.is_table_outdated |= self.traps_wall_reads != traps;
-        self.traps_wall_reads = traps;
+    pub(crate) fn set_wall_reads(&mut self, reads: WallReads) {
+        self.is_table_outdated |= self.wall_reads != reads;
+        self.wall_reads = reads;
     }
 
     pub(crate) fn wall_offset_nanos(&self) -> Option<i64> {
@@ -149,7 +155,7 @@ impl VdsoClock {
         }
         if std::mem::take(&mut self.is_table_outdated) {
             let at_set = |kind| self.origin(kind).saturating_add_unsigned(self.set_at).max(1).cast_unsigned();
-            let is_trapped = self.wall_offset_nanos.is_none() || self.traps_wall_reads;
+            let is_trapped = self.wall_offset_nanos.is_none() || self.wall_reads == WallReads::Counted;
             let wall = if is_trapped { 0 } else { at_set(ClockKind::Wall) };
             let table = [self.cpu_nanos_at_set, at_set(ClockKind::Monotonic), wall];
             _ = memory.patch(self.table_address, table.map(u64::to_le_bytes).as_flattened());

@@ -3,6 +3,7 @@
 //! This module knows no scenario, and no times of faults.
 
 use super::Tracer;
+use crate::machine::clocks::WallReads;
 use crate::machine::process::Process;
 use crate::network::{ConnectionFault, LookupFault};
 use crate::scheduler::processes;
@@ -26,6 +27,14 @@ pub struct Relative {
     /// Whether it is the first child of the node's first process, or descends from that.
     pub is_of_first_child: bool,
     pub has_had_sigterm: bool,
+}
+
+impl Relative {
+    /// Returns whether its program has this name, of which the kernel keeps only the beginning.
+    pub fn has_name(&self, name: &str) -> bool {
+        const KEPT_BYTES: usize = 15;
+        self.name.bytes().take(KEPT_BYTES).eq(name.bytes().take(KEPT_BYTES))
+    }
 }
 
 fn is_read_of_wall_clock(call: &Syscall) -> bool {
@@ -57,7 +66,7 @@ impl Tracer {
     /// Sets the step that waits for reads of the wall clock. Returns the one before, unless it has happened.
     pub fn replace_pending_step(&mut self, step: Option<PendingStep>) -> Option<PendingStep> {
         for process in self.node.processes.values_mut() {
-            process.clock.set_traps_wall_reads(step.is_some());
+            process.clock.set_wall_reads(step.map_or(WallReads::Uncounted, |_| WallReads::Counted));
         }
         std::mem::replace(&mut self.pending_step, step)
     }

@@ -1,8 +1,8 @@
 //! The kinds of faults that a test or a hunt draws: those that the user names, or else the defaults that apply to the nodes.
 
-use rumormill_core::internal::DEFAULT_KINDS;
+use rumormill_core::internal::{DEFAULT_KINDS, MIN_LONG_OUTAGE_WINDOW};
 
-use crate::base::time::Span;
+use crate::base::rounded::format_span;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::deployment::{Deployment, KindName};
 use crate::failure::Failure;
@@ -134,10 +134,12 @@ fn is_possible(kind: NemesisKind, settings: &Settings) -> bool {
 pub(crate) fn check_long_outage(settings: &Settings) -> Result<(), Failure> {
     let kinds = &settings.faults.kinds;
     let is_demanded = kinds.contains(&NemesisKind::LongOutage) && !kinds.iter().any(is_strategy);
-    if is_demanded && settings.scenario_file.is_none() && settings.time_limit() < Span::from_secs(60) {
-        return Err(Failure::usage(
-            "--nemesis: `long-outage` needs a run of at least 60 s; try --time-limit 300 --rate 0.2",
-        ));
+    let needed = MIN_LONG_OUTAGE_WINDOW + settings.faults.delay.unwrap_or_default();
+    if is_demanded && settings.scenario_file.is_none() && settings.time_limit() < needed {
+        return Err(Failure::usage(format!(
+            "--nemesis: `long-outage` needs a run of at least {}; try --time-limit 300 --rate 0.2",
+            format_span(needed)
+        )));
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ pub(super) fn start_failure(path: &Path, error: StartError) -> Failure {
     match error {
         StartError::NotStarted(error) => spawn_failure(path, &error),
         // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
-        StartError::Exited(reason) => {
+        StartError::Exited(reason, _) => {
             let advice =
                 advise_on_bin(path).map(|advice| format!("\n  help: it ran as a shell script{advice}"));
             failure(Exit::NodeFails, reason + &advice.unwrap_or_default())

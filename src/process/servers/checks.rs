@@ -62,6 +62,8 @@ pub(super) struct Checks {
     results: IndexMap<NodeId, Option<TaskEnd>>,
     /// How the present check has failed while frozen clients still had their connections. It then runs once more.
     first_failure: Option<(NodeId, TaskEnd)>,
+    /// The nodes whose allowed exits have spoilt the present attempt. It is repeated when they are ready.
+    interrupted_by: Vec<NodeId>,
     /// The shell on the host of checks, and its next wake-up.
     shell: Option<HostShell>,
     wake_up: Option<EventId>,
@@ -104,7 +106,9 @@ impl Servers {
             let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), text);
             CheckProgress::Failed(CheckFailure { problem, identity, cited, nodes })
         };
-        let place = |host: NodeId| if check.on.is_some() { format!("on {host}, ") } else { String::new() };
+        let place = |host: NodeId| {
+            if check.on.is_some() && host != SPARE_HOST { format!("on {host}, ") } else { String::new() }
+        };
         if let Some((&host, _)) = self.checks.results.iter().find(|(_, result)| result.is_none()) {
             if now >= begun + MAX_WAIT_BESIDE_FROZEN {
                 self.release_frozen(now);
@@ -118,6 +122,20 @@ impl Servers {
                 &[host],
                 Vec::new(),
             );
+        }
+        if let Some(&node) = self.checks.interrupted_by.first() {
+            if now >= first_begun + MAX_WAIT {
+                let text = format!(
+                    "the check did not end within {}, because the server of {node} exited",
+                    format_span(MAX_WAIT)
+                );
+                return fail(text, "did not end".to_owned(), &[node], Vec::new());
+            }
+            if self.checks.interrupted_by.iter().all(|node| self.nodes[node.index()].is_ready) {
+                self.checks.interrupted_by.clear();
+                self.checks.results.clear();
+            }
+            return CheckProgress::Waits(now + POLL_INTERVAL);
         }
         let results: Vec<(NodeId, TaskEnd)> =
             self.checks.results.drain(..).filter_map(|(host, end)| Some((host, end?))).collect();
@@ -176,6 +194,22 @@ impl Servers {
             self.pass_check(name, doubt);
         }
         CheckProgress::Waits(now)
+    }
+
+    pub(super) fn is_running_check(&self, node: NodeId) -> bool {
+        self.checks.results.get(&node).is_some_and(Option::is_none)
+    }
+
+    /// Lets the present check run again after an allowed exit of a server, which also ends the tasks of its node.
+    pub(super) fn interrupt_check(&mut self, node: NodeId) {
+        if self.checks.history.is_none() || self.present_check().is_none() {
+            return;
+        }
+
+        self.checks.results.entry(node).and_modify(|result| *result = Some(TaskEnd::default()));
+        self.checks.interrupted_by.push(node);
+        let server = &mut self.nodes[node.index()];
+        server.is_awaited = !server.has_left;
     }
 
     /// Goes on to the next check. `doubt` says why this one proves little, in words that follow its name.

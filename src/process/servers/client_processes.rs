@@ -157,7 +157,7 @@ impl Servers {
                         self.machines.faults.begin_step(&mut process.traced, place, now);
                     }
                     let startup = process.traced.run_until_waiting();
-                    self.machines.faults.end_step(&mut process.traced, place);
+                    self.machines.faults.end_step(&mut process.traced, place, ctx.host_time());
                     (process, startup)
                 }
                 Err(error) => return self.report_start_error(error, ctx),
@@ -187,7 +187,7 @@ impl Servers {
         self.machines.faults.begin_step(&mut process.traced, place, now);
         let clocks = process.to_own_clocks(self.machines.faults.apply_steps(place, now, clocks));
         let result = startup.and_then(|()| process.traced.step(clocks, input));
-        self.machines.faults.end_step(&mut process.traced, place);
+        self.machines.faults.end_step(&mut process.traced, place, ctx.host_time());
         self.machines.record_gaps(me, &mut process.traced);
         // The simulator knows only the disks of nodes.
         if let Some(disks) = self.machines.disks.as_ref().filter(|disks| disks.take_new_syncs(host) > 0) {

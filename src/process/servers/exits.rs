@@ -141,7 +141,8 @@ impl Servers {
             return false;
         };
         let may_leave = self.may_leave(me, end);
-        let excuse = self.machines.find_excuse(me, end);
+        let is_done = (may_leave || role.restart) && end == ProcessEnd::Exited(0);
+        let excuse = if is_done { None } else { self.machines.find_excuse(me, end) };
         let (start_count, server) = (self.run.startups[me.index()].start_count, &mut self.nodes[me.index()]);
         if server.is_stopping {
             self.end_stop(me, end, now);
@@ -150,16 +151,25 @@ impl Servers {
             server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);
             (server.is_ready, server.ready_at, server.last_end) = (false, None, Some(end));
             self.agenda.add(now + RESTART_DELAY, Event::Start(me, start_count));
-        } else if let Some(fault_end) = excuse {
+        } else if let Some(excuse) = excuse {
             server.is_ready = false;
             server.ready_at = None;
-            self.agenda.add(fault_end.max(now), Event::Start(me, start_count));
+            self.agenda.add(excuse.fault_end.max(now), Event::Start(me, start_count));
         } else if may_leave {
             server.has_left = true;
             self.note_ready(me, now);
         } else {
             return false;
         }
+        if let Some(excuse) = excuse
+            && !self.nodes[me.index()].is_stopping
+        {
+            self.run.incidents.excused_exits.push((me, excuse.cause.describe()));
+        }
+        if excuse.is_some() || self.is_running_check(me) {
+            self.interrupt_check(me);
+        }
+
         let server = &self.nodes[me.index()];
         if end != ProcessEnd::Exited(0)
             && excuse.is_none()

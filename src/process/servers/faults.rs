@@ -1,5 +1,7 @@
 //! The faults that the simulator leaves to this module: actions, cuts between clients and nodes, and the beginnings of stops and resets.
 
+use std::net::Ipv4Addr;
+
 use rumormill_core::internal::{Action, Direction};
 
 use super::one_client::Aim;
@@ -51,6 +53,14 @@ impl Servers {
                 &format!("the child process {} gets SIGKILL", printable(&name)),
                 ctx,
             );
+        }
+    }
+
+    /// Notes in the log of the context's node if it has started with another address.
+    pub(super) fn log_new_address(&self, old: Ipv4Addr, ctx: &NodeContext<'_>) {
+        let new = self.machines.host.subnet().address_of(ctx.me());
+        if new != old {
+            self.write_remark(&"rumormill", &format!("the address changes from {old} to {new}"), ctx);
         }
     }
 

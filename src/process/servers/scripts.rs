@@ -62,6 +62,11 @@ impl Scripts {
         format!("{}\n{}\n", self.export_variables(node), start.unwrap_or_default())
     }
 
+    /// Returns what must precede a task, because the shell of its node may have started before another node moved.
+    pub(super) fn update_variables(&self, node: NodeId) -> String {
+        if self.subnet.has_moves() { self.export_variables(node) + "\n" } else { String::new() }
+    }
+
     /// Returns the script that runs a task in the background. It prints the task's output, and then a line with its end.
     pub(super) fn for_task(task: Task, command: &str) -> String {
         let (command, code) = (in_new_shell(command), task.code());

@@ -88,7 +88,7 @@ impl Nodes for MessageNodes {
             Err(StartError::NotStarted(error)) if open_file_limit::is_exhaustion(&error) => {
                 self.run.report_spawn_failure(error, ctx);
             }
-            Err(StartError::Exited(_)) if self.restart_if_excused(ProcessEnd::Exited(1), ctx) => {}
+            Err(StartError::Exited(_, end)) if self.restart_if_excused(end, ctx) => {}
             Err(error) => self.run.report_violation(
                 ViolationKind::Ended,
                 UnsupportedProgram::from(error).to_string(),
@@ -270,9 +270,10 @@ impl MessageNodes {
 
     /// If a fault excuses the end of the node's program, starts it again after that fault. Returns whether one does.
     fn restart_if_excused(&mut self, end: ProcessEnd, ctx: &mut NodeContext<'_>) -> bool {
-        let Some(at) = self.machines.find_excuse(ctx.me(), end) else { return false };
+        let Some(excuse) = self.machines.find_excuse(ctx.me(), end) else { return false };
+        self.run.incidents.excused_exits.push((ctx.me(), excuse.cause.describe()));
         let start_count = self.run.startups[ctx.me().index()].start_count;
-        ctx.set_timer(Timer::Start(start_count), at.since(ctx.host_time()) + MIN_RESTART_DELAY);
+        ctx.set_timer(Timer::Start(start_count), excuse.fault_end.since(ctx.host_time()) + MIN_RESTART_DELAY);
         true
     }
 

@@ -152,8 +152,8 @@ pub(crate) trait Machines: Send {
         false
     }
 
-    /// If a full disk or the loss of a child excuses this end of a process, returns when that fault is over.
-    fn find_excuse(&self, _: NodeId, _: ProcessEnd) -> Option<Time> {
+    /// Returns the fault that excuses this end of a process.
+    fn find_excuse(&self, _: NodeId, _: ProcessEnd) -> Option<Excuse> {
         None
     }
 
@@ -203,7 +203,7 @@ impl Machines for StartError {
         run.count_start(ctx.me())?;
         Err(match self {
             StartError::NotStarted(error) => StartError::repeating(error),
-            StartError::Exited(text) | StartError::Unready(text) => StartError::Unready(text.clone()),
+            StartError::Exited(text, _) | StartError::Unready(text) => StartError::Unready(text.clone()),
         })
     }
 
@@ -325,6 +325,30 @@ impl Observer for FaultFeed<'_> {
             let mut nodes = self.state.lock();
             nodes.note_fault(fault);
             nodes.machines().note_fault(fault);
+        }
+    }
+}
+
+/// A fault that a program has met, and to which an exit is a right response.
+#[derive(Clone, Copy)]
+pub(crate) struct Excuse {
+    pub(crate) cause: ExitCause,
+    pub(crate) fault_end: Time,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ExitCause {
+    FullDisk,
+    LostChild,
+    FailedLookup,
+}
+
+impl ExitCause {
+    pub(crate) fn describe(self) -> &'static str {
+        match self {
+            ExitCause::FullDisk => "a full disk",
+            ExitCause::LostChild => "the loss of a child",
+            ExitCause::FailedLookup => "a failed look-up during its start",
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A run is that of the resolved scenario, so a saved failure needs neither `requests` nor `[faults]` again.
 
-use rumormill_core::internal::{SystemChoices, with_drawn_system};
+use rumormill_core::internal::{BadLookups, ClockStep, Hosts, OneClient, SystemChoices, with_drawn_system};
 use serde_json::value::RawValue;
 
 use super::PreparationError;
@@ -291,6 +291,8 @@ pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> 
         }
     }
     for (index, fault) in scenario.faults.iter().enumerate() {
+        check_clients_of(&fault.fault, scenario, deployment)
+            .map_err(|text| ScenarioError::at(format!("faults.{index}"), text))?;
         let FaultKind::Action(action) = &fault.fault else { continue };
         let path = format!("faults.{index}.fault.action");
         let listed = deployment.actions.get(&action.name);
@@ -313,4 +315,34 @@ pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> 
         }
     }
     Ok(())
+}
+
+/// Returns an error if a fault is for other clients than the system has.
+fn check_clients_of(fault: &FaultKind, scenario: &Scenario, deployment: &Deployment) -> Result<(), String> {
+    if !deployment.clients.exist() {
+        return Ok(());
+    }
+
+    // Listed requests may need further clients, and with ranges each seed has its own number.
+    let has_fixed_count = scenario.operations.is_none() && scenario.load_ranges.is_none();
+    let count = scenario.client_count();
+    let served = deployment.served_role();
+    match fault {
+        FaultKind::OneClient(OneClient { client: Some(number), .. })
+            if has_fixed_count && *number >= count =>
+        {
+            Err(format!("there is no client c{number}; write a number below {count}, or remove `client`"))
+        }
+        FaultKind::OneClient(OneClient { nodes, cut: None, .. })
+        | FaultKind::ClockStep(ClockStep { nodes, on: Hosts::Clients, .. })
+        | FaultKind::Lookups(BadLookups { nodes, on: Hosts::Clients, .. })
+            if nodes.iter().all(|node| deployment.role_of(node) != served) =>
+        {
+            Err(format!(
+                "no client talks to {nodes}; name nodes of the role {}",
+                deployment.role_name(served)
+            ))
+        }
+        _ => Ok(()),
+    }
 }

@@ -21,6 +21,7 @@ mod buffering;
 mod child_exit;
 mod client_templates;
 mod endless_loops;
+mod excuses;
 mod fork_server;
 mod hangs;
 mod host_faults;

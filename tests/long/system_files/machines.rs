@@ -1,5 +1,10 @@
 //! The faults `clock_step`, `full_disk`, `lookups`, `new_address` and `kill_child`, and long outages.
 
+use rumormill::id::Members;
+use rumormill::sim::fault::{Nemesis, NemesisKind};
+use rumormill::sim::network::Profile;
+use rumormill::time::Span;
+
 use super::{
     CLIENTS, CommandOutput, IDLE, Workspace, assert_says, read_saved, run, run_faults, skip_without, system,
 };
@@ -83,10 +88,11 @@ fn a_server_may_exit_or_abort_and_starts_again_after_the_fault() {
     for (kind, work) in
         [("full_disk", "while echo x > file; do sleep 0.3; done"), ("kill_child", "sleep 1000")]
     {
-        for (end, code) in [("exit 1", 0), ("kill -ABRT $$", 0), ("kill -SEGV $$", 1)] {
+        for (end, code) in [("exit 1", 0), ("kill -ABRT $$", 0), ("kill -SEGV $$", 1), ("kill -ILL $$", 1)] {
             let Some(workspace) = app(&format!("echo started; {work}; {end}"), "") else { return };
             let output = run_fault(&workspace, kind, "app", "");
             assert_says(&output, code, &[]);
+            assert_eq!(output.stdout.contains("app after 1 exit on"), code == 0, "{output:?}");
             let is_restart = |line: &str| line.contains("1.500") && line.ends_with("started");
             assert_eq!(output.stderr.lines().any(is_restart), code == 0, "{output:?}");
         }
@@ -142,7 +148,11 @@ fn a_node_and_the_name_server_agree_on_its_new_address() {
     else {
         return;
     };
-    assert_says(&run_fault(&workspace, "new_address", "db", ""), 0, &["called 10.0.0.1", "called 10.0.0.2"]);
+    assert_says(
+        &run_fault(&workspace, "new_address", "db", ""),
+        0,
+        &["called 10.0.0.1", "from 10.0.0.1 to 10.0.0.2", "called 10.0.0.2"],
+    );
 }
 
 #[test]
@@ -166,10 +176,105 @@ fn a_clock_step_can_hit_only_the_clients() {
 #[test]
 fn a_long_outage_needs_a_long_run_and_fills_most_of_it() {
     let Some(workspace) = app("sleep 1000", "") else { return };
-    assert_says(&run(&workspace, "test --nemesis long-outage"), 64, &["at least 60 s"]);
+    assert_says(&run(&workspace, "test --nemesis long-outage"), 64, &["at least 50 s"]);
+    assert_says(
+        &run(&workspace, "test --nemesis long-outage --time-limit 60 --nemesis-delay 15"),
+        64,
+        &["at least 65 s"],
+    );
 
     run(&workspace, "test --nemesis long-outage --time-limit 300 --save long.json");
     let saved: serde_json::Value = serde_json::from_str(&workspace.read("long.json")).unwrap();
-    let lasts: rumormill::time::Span = saved["faults"][0]["for"].as_str().unwrap().parse().unwrap();
+    let lasts: Span = saved["faults"][0]["for"].as_str().unwrap().parse().unwrap();
     assert!(lasts.as_secs_f64() > 200.0 && saved["faults"][1].is_null(), "{saved}");
+}
+
+#[test]
+fn a_job_that_succeeds_after_a_full_disk_is_not_started_again() {
+    let job = "run = 'sleep 1; until echo x > file; do sleep 0.3; done; echo finished'\nready = 'true'";
+    let Some(workspace) = app("sleep 1000", &format!("[roles.job]\n{job}\nmay_exit = true")) else { return };
+    let output = run_fault(&workspace, "full_disk", "job", "");
+    assert_says(&output, 0, &[]);
+    assert_eq!(output.stderr.matches("finished").count(), 1, "{output:?}");
+}
+
+#[test]
+fn a_check_runs_again_if_an_allowed_exit_interrupts_it() {
+    for (result, code, words) in [("true", 0, "checks passed slow"), ("echo lost; false", 1, "on app, lost")]
+    {
+        let check = format!("[checks]\nslow = {{ on = 'app', run = 'sleep 3; {result}' }}");
+        let Some(workspace) = app("sleep 1000; sleep 4; exit 1", &check) else { return };
+        assert_says(&run_fault(&workspace, "kill_child", "app", ""), code, &[words]);
+    }
+}
+
+#[test]
+fn a_failed_lookup_excuses_an_exit_only_during_a_start() {
+    if skip_without(&["getent"]) {
+        return;
+    }
+    let Some(workspace) = app("while getent hosts db; do sleep 0.7; done; exit 1", "") else { return };
+    let lookups =
+        r#"{"at": "0.2s", "for": "1s", "fault": {"lookups": {"nodes": ["app"], "error": "servfail"}}}"#;
+    assert_says(&run_faults(&workspace, lookups), 1, &["status 1"]);
+
+    let kill = r#"{"at": "0.1s", "for": "0.2s", "fault": {"kill": ["app"]}}"#;
+    assert_says(&run_faults(&workspace, &format!("{kill}, {lookups}")), 0, &["1 exit on a failed look-up"]);
+}
+
+#[test]
+fn a_forbidden_line_fails_a_run_even_before_an_allowed_exit() {
+    let Some(workspace) = app("sleep 1000; echo wrong; exit 1", "") else { return };
+    assert_says(&run_fault(&workspace, "kill_child", "app", ""), 1, &["logs.never"]);
+}
+
+#[test]
+fn a_node_keeps_an_address_that_any_other_host_has_not_looked_up() {
+    if skip_without(&["bash", "getent"]) {
+        return;
+    }
+    for (path, moves) in [("tcp/10.0.0.1", false), ("udp/10.0.0.1", false), ("udp/db", true)] {
+        let peer = format!(
+            "[roles.peer]\nready = 'true'\nrun = 'getent hosts app; bash -c \"echo > /dev/{path}/80\"; sleep 1000'"
+        );
+        let Some(workspace) = app("getent hosts db; sleep 1000", &peer) else { return };
+        let output = run_fault(&workspace, "new_address", "db", r#", "if_looked_up": true"#);
+        assert_says(&output, 0, &[if moves { "to 10.0.0.2" } else { "it was only a kill" }]);
+    }
+}
+
+#[test]
+fn a_check_gets_the_new_address_of_another_node() {
+    let check = r#"[checks]
+all = { on = 'db', run = 'test "$RUMORMILL_ADDRESSES" = "10.0.0.1 10.0.1.2"' }"#;
+    let Some(workspace) = system(&format!("[roles.db]\n{IDLE}count = 2\n{check}")) else { return };
+    assert_says(&run_fault(&workspace, "new_address", "db1", ""), 0, &["checks passed all"]);
+}
+
+#[test]
+fn a_child_is_found_by_a_name_that_the_kernel_cuts_short() {
+    let Some(workspace) = app("./background-worker-x -c \"sleep 1000; :\"; sleep 1000", "") else { return };
+    workspace.shell("cp /bin/sh background-worker-x");
+    let output = run_fault(&workspace, "kill_child", "app", r#", "name": "background-worker-x""#);
+    assert_says(&output, 0, &["gets SIGKILL"]);
+}
+
+#[test]
+fn files_in_memory_show_their_space_on_a_full_disk() {
+    let Some(workspace) = app("sleep 1; test $(stat -f -c %a /dev/shm) = 0 && echo wrong; sleep 1000", "")
+    else {
+        return;
+    };
+    assert_says(&run_fault(&workspace, "full_disk", "app", ""), 0, &["no fault took effect"]);
+}
+
+#[test]
+fn swarms_draw_long_full_disks_and_never_only_an_outage_that_does_not_fit() {
+    let mut nemesis = Nemesis::default();
+    nemesis.kinds.extend([NemesisKind::LongOutage, NemesisKind::FullDisk]);
+    let runs = Vec::from_iter(
+        (0..30).map(|seed| nemesis.draw(seed, Span::from_secs(10), &Members::all(1), Profile::Ideal)),
+    );
+    assert!(runs.iter().all(|faults| !faults.is_empty()));
+    assert!(runs.iter().filter(|faults| faults[0].lasts > Some(Span::from_secs(5))).count() >= 6);
 }

@@ -1,6 +1,6 @@
 //! The fault `one_client`.
 
-use super::{SET, assert_says, run, system};
+use super::{SET, assert_says, run, run_faults, system};
 
 #[test]
 fn only_one_client_waits_for_the_end_of_its_pause_or_cut() {
@@ -23,4 +23,28 @@ fn only_one_client_waits_for_the_end_of_its_pause_or_cut() {
         assert_says(&output, 0, &[&format!("the client {} is", silent[0])]);
         assert!(silent == ["c2"] || !keys.contains("client"), "{silent:?}");
     }
+}
+
+#[test]
+fn a_fault_of_clients_that_do_not_exist_is_an_error() {
+    let Some(workspace) = system(SET) else { return };
+    for (fault, words) in [
+        (r#""one_client": {"nodes": ["set"], "client": 99}"#, "there is no client c99"),
+        (r#""one_client": {"nodes": ["idle"]}"#, "no client talks to idle"),
+        (r#""clock_step": {"nodes": ["idle"], "on": "clients", "by": "1h"}"#, "of the role set"),
+    ] {
+        assert_says(
+            &run_faults(&workspace, &format!(r#"{{"at": "1s", "fault": {{{fault}}}}}"#)),
+            65,
+            &[words],
+        );
+    }
+}
+
+#[test]
+fn the_http_client_of_the_first_system_can_be_paused() {
+    let Some(workspace) = system("") else { return };
+    workspace.shell("rm rumormill.toml && \"$RUMORMILL\" new --system");
+    let test = "test --time-limit 2 --rate 30 --nemesis one-client --nemesis-interval 0.2 --log-stderr";
+    assert_says(&run(&workspace, test), 0, &["rumormill: the client c", "is paused"]);
 }

@@ -28,6 +28,8 @@ pub struct ProgramIncidents {
     pub has_client_programs: bool,
     /// The names of the checks of a system file that have passed.
     pub passed_checks: Vec<&'static str>,
+    /// The node of each exit that a fault has excused, with words for that fault, such as "a full disk".
+    pub excused_exits: Vec<(NodeId, &'static str)>,
     /// The node that no longer answers, if the run fails for that reason.
     pub hang: Option<Hang>,
     /// How the nodes forward values, if that is why the run has lost one.

@@ -91,7 +91,7 @@ impl FaultKind {
             FaultKind::Aimed(aimed) => aimed.description(),
             FaultKind::PauseClients(_) => "pause of the clients",
             FaultKind::CutClients(_) => "cut between clients and servers",
-            program_fault!() => super::program::words::name_program_fault(self)[0],
+            program_fault!() => super::program::words::name_program_fault(self).singular,
             FaultKind::Action(action) if action.name == "upgrade" => "rolling upgrade",
             FaultKind::Action(_) => "action",
             FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {

@@ -88,7 +88,24 @@ impl ProgramFault<'_> {
             FaultKind::SilentDrop(tcp) => row("silent_drop", NemesisKind::SilentDrop, &tcp.nodes, Once),
             FaultKind::KillChild(kill) => row("kill_child", NemesisKind::KillChild, &kill.nodes, Once),
             FaultKind::OneClient(one) => row("one_client", NemesisKind::OneClient, &one.nodes, Period),
-            _ => None,
+            FaultKind::Partition(_)
+            | FaultKind::Cut { .. }
+            | FaultKind::Hold { .. }
+            | FaultKind::Link(_)
+            | FaultKind::Crash(_)
+            | FaultKind::Wipe(_)
+            | FaultKind::Kill(_)
+            | FaultKind::Pause(_)
+            | FaultKind::Suspend(_)
+            | FaultKind::Busy(_)
+            | FaultKind::Join(_)
+            | FaultKind::Skew(_)
+            | FaultKind::Disk(_)
+            | FaultKind::Stall(_)
+            | FaultKind::Aimed(_)
+            | FaultKind::PauseClients(_)
+            | FaultKind::CutClients(_)
+            | FaultKind::Action(_) => None,
         }
     }
 
@@ -116,7 +133,9 @@ impl FaultNeed {
             FullDisk => Some(FaultNeed::Disk),
             KillChild => Some(FaultNeed::Tracer),
             OneClient => Some(FaultNeed::Clients),
-            _ => None,
+            Partition | Crash | Wipe | Pause | Flaky | Slow | Skew | Kill | Suspend | Churn | Disk
+            | Swarm | Reactive | CrashAll | KillAll | CrashInSync | KillInSync | SlowSync | Stall
+            | CrashInStall | KillInStall | PauseClients | Action | LongOutage => None,
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! One bug needs two short crashes within an election, another a long partition without any crash. No fixed mixture makes both likely.
 
-use super::long_outage::draw_long_outage;
+use super::long_outage::{MIN_LONG_OUTAGE_WINDOW, draw_long_outage};
 use super::nemesis::{draw_kind, draw_targets};
 use super::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::base::hash::IndexSet;
@@ -114,8 +114,12 @@ impl Nemesis {
         let stream = &mut key.stream();
         let mut kinds = self.kinds_to_mix();
         stream.shuffle(&mut kinds);
-        kinds.truncate(1 + stream.below(kinds.len() as u64) as usize);
+        let count = 1 + stream.below(kinds.len() as u64) as usize;
         let fault_window = to_fault_window(storm_length);
+        // A long outage that does not fit must not be the only kind of a seed.
+        let is_first_void = kinds[0] == NemesisKind::LongOutage && fault_window < MIN_LONG_OUTAGE_WINDOW;
+        kinds.truncate(if is_first_void { count.max(2) } else { count });
+
         let mut faults = Vec::new();
         for kind in kinds {
             if kind == NemesisKind::Churn {
@@ -141,6 +145,13 @@ impl Nemesis {
         if kind == NemesisKind::LongOutage {
             return Vec::from_iter(draw_long_outage(fault_window, members, stream));
         }
+        // Under a light load, a log needs seconds to reach the end of its last block.
+        if kind == NemesisKind::FullDisk && !fault_window.is_zero() && stream.below(3) == 0 {
+            let at = Time::from_nanos(stream.below(1 + fault_window.as_nanos() / 4));
+            let lasts = Some((Time::ZERO + fault_window).since(at));
+            return vec![Fault { at, lasts, fault: draw_kind(kind, members, stream) }];
+        }
+
         let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
         let max_faults = u64::from(self.max_faults.unwrap_or(MAX_FAULTS_OF_A_KIND));
         let shortest_gap = (fault_window.as_nanos() / max_faults).clamp(1, longest_gap);

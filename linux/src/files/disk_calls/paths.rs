@@ -190,7 +190,9 @@ impl DiskCall<'_, '_> {
             PathCall::Stat(layout, address) => {
                 self.answer_status(target, address, |disk, real| disk.stat(real, layout))
             }
-            PathCall::Space(address) => self.answer_status(target, address, |disk, _| disk.statfs()),
+            PathCall::Space(address) => {
+                self.answer_status(target, address, |disk, _| disk.statfs(&target.place.real))
+            }
             PathCall::ChangeRoot => unreachable!("chroot has returned"),
             PathCall::OpenHow(_) => unreachable!("the table refuses openat2 to a node with a disk"),
             PathCall::Open { flags, flags_index } => self.open_on_disk(flags, flags_index, &targets),
@@ -334,7 +336,7 @@ impl DiskCall<'_, '_> {
             return None;
         }
         if let PathCall::Space(address) = usage {
-            return self.answer_status(target, address, |disk, _| disk.statfs()).ok()?;
+            return self.answer_status(target, address, |disk, _| disk.statfs(&target.place.real)).ok()?;
         }
         let mut call = HostCall { host: self.host, caller: self.caller, real_path: Some(target.real_text()) };
         call.handle_path_call(usage, target.argument, None)

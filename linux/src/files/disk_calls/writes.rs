@@ -62,7 +62,7 @@ impl DiskCall<'_, '_> {
         if is_direct && !(wanted.start | wanted.end).is_multiple_of(DIRECT_ALIGNMENT) {
             return Ok(Some(fail(libc::EINVAL)));
         }
-        let bytes = self.claim(&file, &wanted);
+        let bytes = self.disk().claim_bytes(file.inode, &file.path, file.real.len(), &wanted);
         if bytes.is_empty() || !self.disk().write(file.inode, &bytes, file.real.len())? {
             self.disk().note_refusal(FileCall::Write, &file.path);
             return Ok(Some(fail(libc::ENOSPC)));
@@ -84,11 +84,6 @@ impl DiskCall<'_, '_> {
             (Ok(_), None) => self.disk().write_and_wait(file.inode, &bytes).map(|()| Some(Action::Continue)),
             (Err(action), _) => Ok(Some(action)),
         }
-    }
-
-    /// Returns the beginning of these bytes of a file for which the disk has space.
-    fn claim(&mut self, file: &OpenFile, bytes: &Range<u64>) -> Range<u64> {
-        self.disk().claim_bytes(file.inode, &file.path, file.real.len(), bytes)
     }
 
     /// Lets the kernel write only the first bytes of a call. Every such call has its data in the same two arguments.
@@ -154,7 +149,8 @@ impl DiskCall<'_, '_> {
         if let Some(bytes) = to_range(to, length.min(MAX_TRANSFER_BYTES)) {
             // Its size must not reach the journal before the data is there.
             let size = if source.is_some() { file.real.len() } else { bytes.end };
-            if self.claim(&file, &bytes) != bytes || !self.disk().write(file.inode, &bytes, size)? {
+            let fits = self.disk().claim_all(file.inode, &file.path, file.real.len(), &bytes);
+            if !fits || !self.disk().write(file.inode, &bytes, size)? {
                 self.disk().note_refusal(FileCall::Write, &file.path);
                 return Ok(Some(fail(libc::ENOSPC)));
             }
@@ -203,7 +199,7 @@ impl DiskCall<'_, '_> {
                     return Ok(Some(fail(libc::EOPNOTSUPP)));
                 }
                 // Reserved space would take real memory, so it stays a hole.
-                if disk.claim_bytes(file.inode, &file.path, size, &bytes) != bytes
+                if !disk.claim_all(file.inode, &file.path, size, &bytes)
                     || !disk.preallocate(file.inode, &bytes)
                 {
                     disk.note_refusal(FileCall::Extend, &file.path);

@@ -67,11 +67,11 @@ impl Disk {
     }
 
     /// Returns the words of the `struct statfs` of an ext4 file system.
-    pub(crate) fn statfs(&mut self) -> Vec<u64> {
+    pub(crate) fn statfs(&mut self, path: &Path) -> Vec<u64> {
         const EXT4: u64 = 0xef53;
         const VALID_FLAGS: u64 = 0x20;
         let total = self.capacity_pages;
-        let free = self.show_free_pages();
+        let free = self.show_free_pages(path);
         let free_inodes = total.saturating_sub(self.count_own_inodes());
         vec![EXT4, PAGE, total, free, free, total, free_inodes, 0, 255, PAGE, VALID_FLAGS, 0, 0, 0, 0]
     }

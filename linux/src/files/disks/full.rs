@@ -16,21 +16,23 @@ pub struct SpaceFault {
 }
 
 impl Disk {
+    /// Returns the fault that limits the space at a real path.
+    fn find_space_fault(&self, path: &Path) -> Option<SpaceFault> {
+        let fault = self.space_fault?;
+        (!is_volatile(&self.describe(path))).then_some(fault)
+    }
+
     /// Returns the pages that a program is told are free. It may act on that, so a fault has then hit.
-    pub(super) fn show_free_pages(&mut self) -> u64 {
+    pub(super) fn show_free_pages(&mut self, path: &Path) -> u64 {
         let free = self.capacity_pages.saturating_sub(self.used_pages);
-        let Some(fault) = self.space_fault else { return free };
+        let Some(fault) = self.find_space_fault(path) else { return free };
         self.space_hit = Some(fault.id);
         free.min(fault.free_bytes / PAGE)
     }
 
     /// Takes pages for a real path from those that a fault has left. Returns how many it has got.
     fn claim_pages(&mut self, path: &Path, count: u64) -> u64 {
-        let Some(SpaceFault { id, free_bytes }) = self.space_fault else { return count };
-        if is_volatile(&self.describe(path)) {
-            return count;
-        }
-
+        let Some(SpaceFault { id, free_bytes }) = self.find_space_fault(path) else { return count };
         let granted = count.min(free_bytes / PAGE);
         self.space_fault = Some(SpaceFault { id, free_bytes: free_bytes - granted * PAGE });
         if granted < count {
@@ -42,6 +44,16 @@ impl Disk {
     /// Returns whether a fault leaves the one page that a new folder needs.
     pub(crate) fn claim_folder(&mut self, path: &Path) -> bool {
         self.claim_pages(path, 1) == 1
+    }
+
+    /// Returns whether all of `bytes` fit into a file of this size. Otherwise they take no space.
+    pub(crate) fn claim_all(&mut self, file: Inode, path: &Path, size: u64, bytes: &Range<u64>) -> bool {
+        let before = self.space_fault;
+        let fits = self.claim_bytes(file, path, size, bytes) == *bytes;
+        if !fits {
+            self.space_fault = before;
+        }
+        fits
     }
 
     /// Returns the beginning of `bytes` that fits into a file of this size. Pages that it already has need no space.

@@ -11,18 +11,17 @@ use rumormill_linux::{
 };
 
 use super::TracedProcess;
+use super::excuses::Excuses;
 use crate::base::byte_size::ByteSize;
 use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Key;
-use crate::base::time::{Span, Time};
+use crate::base::time::Time;
 use crate::process::external_node::ExternalNode;
 use crate::process::virtual_time::node_clock::ClockReading;
+use crate::process::virtual_time::nodes::{Excuse, ExitCause};
 use crate::sim::Setup;
 use crate::sim::fault::{Fault, FaultKind};
-
-/// Time after the end of a full disk or of the kill of a child in which a program may still exit because of it.
-const MAX_EXIT_DELAY: Span = Span::from_secs(10);
 
 pub(crate) struct HostFaults {
     key: Key,
@@ -31,8 +30,7 @@ pub(crate) struct HostFaults {
     disks: Option<Disks>,
     /// In the order in which the run lists them. The position of each is its id.
     periods: Vec<Period>,
-    /// The nodes that may exit because of a fault, each with the end of that fault.
-    excuses: IndexMap<NodeId, Time>,
+    pub(super) excuses: Excuses,
     /// The step of the clock that the running process has been given to wait for its reads.
     pending_step: Option<usize>,
 }
@@ -105,7 +103,7 @@ impl HostFaults {
             storm_end: setup.storm_end,
             disks,
             periods: Vec::new(),
-            excuses: IndexMap::default(),
+            excuses: Excuses::default(),
             pending_step: None,
         };
         setup.faults.iter().for_each(|fault| faults.add(fault));
@@ -134,9 +132,8 @@ impl HostFaults {
         self.key.with(host.0.into()).with(now.since(Time::ZERO).as_millis())
     }
 
-    /// Gives a node that is about to start the address that faults have changed. Its new process has no excuse.
+    /// Gives a node that is about to start the address that faults have changed.
     pub(super) fn prepare_start(&mut self, node: NodeId, now: Time, subnet: &Subnet) {
-        self.excuses.swap_remove(&node);
         for period in self.periods.iter_mut().filter(|period| period.time.start < now.min(period.time.end)) {
             if let FaultKind::NewAddress(new) = &period.fault
                 && new.nodes.contains(node)
@@ -168,10 +165,10 @@ impl HostFaults {
 
     /// Gives a process the faults for its next step. Of several faults of the disk or of look-ups, the first applies.
     pub(crate) fn begin_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) {
+        self.excuses.expire(now);
         if self.periods.is_empty() {
             return;
         }
-        self.excuses.retain(|_, end| now <= *end + MAX_EXIT_DELAY);
 
         let connections = self.list_active(now).filter_map(|(id, _)| self.to_connection_fault(id, host, now));
         let lookups = self.list_active(now).find_map(|(id, period)| match &period.fault {
@@ -202,15 +199,25 @@ impl HostFaults {
     }
 
     /// Records which faults have hit since [`begin_step`](HostFaults::begin_step).
-    pub(crate) fn end_step(&mut self, process: &mut TracedProcess, host: Host) {
+    pub(crate) fn end_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) {
+        if self.excuses.is_starting(host.id) && !process.tracer.listeners().is_empty() {
+            self.excuses.note_listening(host.id, now);
+        }
         if self.periods.is_empty() {
             return;
         }
+
         for id in process.tracer.take_socket_hits() {
             self.periods[id].has_hit = true;
+            // After a fault that never ends, the program could not be started again.
+            if matches!(self.periods[id].fault, FaultKind::Lookups(_))
+                && self.periods[id].time.end < Time::MAX
+            {
+                self.excuse_exit(id, host.id, ExitCause::FailedLookup);
+            }
         }
         if let Some(id) = self.disks.as_ref().and_then(|disks| disks.take_space_hit(host.id)) {
-            self.excuse_exit(id, host.id);
+            self.excuse_exit(id, host.id, ExitCause::FullDisk);
         }
         if let Some(id) = self.pending_step.take() {
             let reads_left = process.tracer.replace_pending_step(None).map_or(0, |step| step.reads_left);
@@ -260,7 +267,7 @@ impl HostFaults {
             }
 
             let mut children = process.tracer.list_relatives();
-            children.retain(|child| name.as_ref().is_none_or(|name| *name == child.name));
+            children.retain(|child| name.as_ref().is_none_or(|name| child.has_name(name)));
             if first == FirstProcess::Shell {
                 children.retain(|child| child.is_of_first_child && child.has_own_parent);
             }
@@ -268,7 +275,7 @@ impl HostFaults {
             if let Some(child) = children.pop() {
                 process.tracer.kill_relative(&child);
                 process.retry_waits();
-                self.excuse_exit(id, node);
+                self.excuse_exit(id, node, ExitCause::LostChild);
                 names.push(child.name);
             }
         }
@@ -276,15 +283,9 @@ impl HostFaults {
     }
 
     /// Records that a fault has hit, to which an exit is a right response.
-    fn excuse_exit(&mut self, id: usize, node: NodeId) {
+    fn excuse_exit(&mut self, id: usize, node: NodeId, cause: ExitCause) {
         self.periods[id].has_hit = true;
-        let end = self.excuses.entry(node).or_default();
-        *end = self.periods[id].time.end.max(*end);
-    }
-
-    /// If a fault excuses an exit of a node in its latest step, returns when that fault ends.
-    pub(super) fn find_excuse(&self, node: NodeId) -> Option<Time> {
-        self.excuses.get(&node).copied()
+        self.excuses.add(node, Excuse { cause, fault_end: self.periods[id].time.end });
     }
 
     /// Returns the indices of those `listed` faults of the tracer that have hit nothing.

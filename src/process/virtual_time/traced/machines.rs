@@ -10,7 +10,6 @@ use rumormill_core::internal::{
 use rumormill_linux::{
     Caveat, ChildExit, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps,
 };
-use signal_hook::consts::SIGSEGV;
 
 use super::child_exit::ChildExits;
 use super::host_faults::{FirstProcess, Host, HostFaults};
@@ -22,7 +21,7 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::process::external_node::{Body, ExternalNode, NodeContext, Timer};
 use crate::process::history_lines::HISTORY_FILE;
-use crate::process::virtual_time::nodes::{Machines, Warnings};
+use crate::process::virtual_time::nodes::{Excuse, Machines, Warnings};
 use crate::process::virtual_time::run_state::RunState;
 use crate::process::virtual_time::stepped_process::{
     Process, ProcessFailure, StepInput, StepOutput, StepResult, TimerUpdates,
@@ -137,7 +136,7 @@ impl TracedMachines {
             clocks = self.faults.apply_steps(host, now, clocks);
         }
         let mut result = traced.step(clocks, input);
-        self.faults.end_step(traced, host);
+        self.faults.end_step(traced, host, now);
         if let Some(inspection) = run.inspection.as_mut().filter(|inspection| inspection.is_running_on(me))
             && let Ok(output) = &mut result
         {
@@ -219,6 +218,9 @@ impl Machines for TracedMachines {
     fn start(&mut self, run: &mut RunState, ctx: &NodeContext<'_>) -> Result<(), StartError> {
         self.inspect_alone_before(run, ctx.host_time());
         let (me, log) = (ctx.me(), run.stderr_destination(ctx));
+        if run.boot_time.is_some() && log.now > Time::ZERO {
+            self.faults.excuses.note_restart(me, log.now);
+        }
         self.faults.prepare_start(me, log.now, &self.host.subnet());
         let incarnation = self.incarnation(me, run.count_start(me)?);
         // A template has read the host name and the address with which the node began.
@@ -248,7 +250,7 @@ impl Machines for TracedMachines {
             Some(_) => traced.boot(clocks),
             None => traced.run_until_reading(),
         };
-        self.faults.end_step(&mut traced, host);
+        self.faults.end_step(&mut traced, host, ctx.host_time());
         started?;
         if let Some(orphans) = self.orphans.swap_remove(&me) {
             traced.tracer.adopt(orphans);
@@ -310,8 +312,8 @@ impl Machines for TracedMachines {
         self.disks.as_ref().is_some_and(|disks| disks.has_failed(node))
     }
 
-    fn find_excuse(&self, node: NodeId, end: ProcessEnd) -> Option<Time> {
-        if end == ProcessEnd::Signaled(SIGSEGV) { None } else { self.faults.find_excuse(node) }
+    fn find_excuse(&self, node: NodeId, end: ProcessEnd) -> Option<Excuse> {
+        self.faults.excuses.find(node, end)
     }
 
     fn take_error(&mut self) -> Option<io::Error> {

@@ -16,6 +16,7 @@ use crate::base::text::file_names::from_os;
 use crate::base::time::Time;
 use crate::process::ChosenVariables;
 use crate::process::Program;
+use crate::process::failures::to_process_end;
 use crate::process::guard::{CURRENT_EXE, file_limit_option};
 use crate::process::process_tree::ProcessTimeout;
 use crate::process::system::System;
@@ -229,8 +230,8 @@ impl TracedProcess {
                     return Err(Unready(EMULATED.to_owned()));
                 }
                 let text = process.describe_failure(ProcessFailure::Ended);
-                return Err(if process.handle.exit_status().is_some() {
-                    Exited(text)
+                return Err(if let Some(status) = process.handle.exit_status() {
+                    Exited(text, to_process_end(Some(status)))
                 } else {
                     Unready(text)
                 });
@@ -334,6 +335,10 @@ impl TracedProcess {
         let tail = format_stderr_tail("its", &self.process.stderr_log.last_lines());
         let text = tail.map_or(text.clone(), |tail| format!("{text}\n{tail}"));
         // A process that has only closed its pipes has no exit status.
-        if has_ended && self.process.handle.exit_status().is_some() { Exited(text) } else { Unready(text) }
+        if has_ended && let Some(status) = self.process.handle.exit_status() {
+            Exited(text, to_process_end(Some(status)))
+        } else {
+            Unready(text)
+        }
     }
 }

@@ -7,9 +7,17 @@ use crate::sim::fault::FaultKind;
 use crate::sim::fault::machine::{BadLookups, ClockStep, LookupError};
 use crate::sim::fault::system::{Direction, OneClient};
 
-/// Returns what a fault of programs is called after "a", and what such faults are called together.
-pub fn name_program_fault(fault: &FaultKind) -> [&'static str; 2] {
-    match fault {
+/// What reports call a fault.
+pub struct FaultName {
+    /// The words after "a".
+    pub singular: &'static str,
+    /// The words for such faults together.
+    pub plural: &'static str,
+}
+
+/// Returns what a fault of programs is called.
+pub fn name_program_fault(fault: &FaultKind) -> FaultName {
+    let [singular, plural] = match fault {
         FaultKind::Reset(_) => ["connection reset", "connection resets"],
         FaultKind::Split(_) => ["period of split TCP data", "split TCP data"],
         FaultKind::Stop(_) => ["stop with SIGTERM", "stops with SIGTERM"],
@@ -25,7 +33,8 @@ pub fn name_program_fault(fault: &FaultKind) -> [&'static str; 2] {
         FaultKind::OneClient(one) if one.cut.is_some() => ["cut of one client", "cuts of one client"],
         FaultKind::OneClient(_) => ["pause of one client", "pauses of one client"],
         _ => unreachable!("{OTHER_FAULT}"),
-    }
+    };
+    FaultName { singular, plural }
 }
 
 /// Returns a sentence about what a fault of programs does.
@@ -45,7 +54,10 @@ pub(crate) fn describe_beginning(fault: &FaultKind) -> String {
             Some(free) => format!("the disk of {} is full but for {free}", full.nodes),
         },
         FaultKind::Lookups(bad) => describe_lookups(bad),
-        FaultKind::NewAddress(new) => format!("{} will restart with a new address", new.nodes),
+        FaultKind::NewAddress(new) => {
+            let verb = if new.nodes.iter().nth(1).is_some() { "move" } else { "moves" };
+            format!("{} {verb} to a new address", new.nodes)
+        }
         FaultKind::SilentDrop(tcp) => {
             format!("a connection {} goes silent{}", tcp.describe_ends(), tcp.describe_moment())
         }
