@@ -96,6 +96,20 @@ fn each_strategy_draws_them_and_one_remains_after_shrinking() {
 }
 
 #[test]
+fn each_strategy_draws_silent_drops_and_one_remains_after_shrinking() {
+    let check = "[checks]\ntalks = { on = 'app', run = 'cp lines before; sleep 1; test $(wc -l <lines) -gt $(wc -l <before)' }";
+    let Some(workspace) = pair(check) else { return };
+    workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace("0.0.1", "0.0.1 2>lines"));
+    assert_says(&run(&workspace, "test"), 0, &[]);
+    for strategy in ["swarm", "reactive"] {
+        let test = format!("test --nemesis silent-drop,{strategy} --nemesis-interval 0.5 --seeds 0..20");
+        let output = run(&workspace, &format!("{test} --fail-fast --shrink"));
+        assert_says(&output, 1, &["a silently dropped connection"]);
+        assert_eq!(read_saved(&workspace, &output)["faults"].as_array().unwrap().len(), 1, "{output:?}");
+    }
+}
+
+#[test]
 fn a_saved_run_repeats_its_reactive_resets_and_stops() {
     let Some(workspace) = pair("") else { return };
     let mut saved = String::new();

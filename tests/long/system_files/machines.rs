@@ -36,6 +36,7 @@ fn each_fault_finds_its_bug_alone_and_spares_the_right_program() {
         ("measure", "clock-step", "steps back by 1s after"),
         ("save", "full-disk", "a full disk"),
         ("call", "new-address", "a restart with a new address"),
+        ("resolve", "lookups", "a failure of DNS look-ups"),
         ("supervise", "kill-child", "a kill of a child process"),
     ] {
         let Some(workspace) = app(&format!("./user {mode}"), "") else { return };
@@ -277,4 +278,31 @@ fn swarms_draw_long_full_disks_and_never_only_an_outage_that_does_not_fit() {
     );
     assert!(runs.iter().all(|faults| !faults.is_empty()));
     assert!(runs.iter().filter(|faults| faults[0].lasts > Some(Span::from_secs(5))).count() >= 6);
+}
+
+#[test]
+fn traces_and_pages_name_each_fault() {
+    let Some(workspace) = system(&format!("[roles.app]\n{IDLE}{CLIENTS}")) else { return };
+    let kinds = [
+        ("reset", "", "a connection of app is reset"),
+        ("silent_drop", "", "goes silent"),
+        ("split", "", "arrives in parts"),
+        ("one_client", "", "one client of app is paused"),
+        ("clock_step", r#", "by": "1h""#, "steps forward by"),
+        ("full_disk", "", "the disk of app is full"),
+        ("lookups", r#", "delay": "1s""#, "DNS look-ups by app take"),
+        ("kill_child", "", "a child process of app is killed"),
+        ("stop", "", "stopped with SIGTERM"),
+        ("new_address", "", "moves to a new address"),
+    ];
+    let faults = kinds.map(|(kind, keys, _)| {
+        format!(r#"{{"at": "1s", "for": "0.5s", "fault": {{"{kind}": {{"nodes": ["app"]{keys}}}}}}}"#)
+    });
+    run_faults(&workspace, &faults.join(","));
+    assert_says(&run(&workspace, "run faults.json --trace trace.jsonl --html page.html"), 0, &[]);
+
+    for (kind, _, words) in kinds {
+        assert!(workspace.read("trace.jsonl").contains(&format!("\"{kind}\"")), "{kind}");
+        assert!(workspace.read("page.html").contains(words), "{words}");
+    }
 }

@@ -1,6 +1,6 @@
 //! The fault `one_client`.
 
-use super::{SET, assert_says, run, run_faults, system};
+use super::{SET, assert_says, read_saved, run, run_faults, system};
 
 #[test]
 fn only_one_client_waits_for_the_end_of_its_pause_or_cut() {
@@ -47,4 +47,26 @@ fn the_http_client_of_the_first_system_can_be_paused() {
     workspace.shell("rm rumormill.toml && \"$RUMORMILL\" new --system");
     let test = "test --time-limit 2 --rate 30 --nemesis one-client --nemesis-interval 0.2 --log-stderr";
     assert_says(&run(&workspace, test), 0, &["rumormill: the client c", "is paused"]);
+}
+
+#[test]
+fn each_strategy_pauses_a_client_within_its_lease_and_one_pause_remains_after_shrinking() {
+    let clients = "
+        [roles.disk]
+        [logs]
+        never = ['lease is over']
+        [clients]
+        requests = 'yes {} | head -8 #'
+        run = '''while read -r _; do
+            start=$(date +%s%3N); sleep 0.1
+            test $(date +%s%3N) -gt $((start + 250)) && echo lease is over >&2; echo {}
+        done'''";
+    let Some(workspace) = system(clients) else { return };
+    assert_says(&run(&workspace, "test"), 0, &[]);
+    for strategy in ["swarm", "reactive"] {
+        let test = format!("test --nemesis one-client,{strategy} --nemesis-interval 0.5 --seeds 0..60");
+        let output = run(&workspace, &format!("{test} --fail-fast --shrink"));
+        assert_says(&output, 1, &["a pause of one client"]);
+        assert_eq!(read_saved(&workspace, &output)["faults"].as_array().unwrap().len(), 1, "{output:?}");
+    }
 }
