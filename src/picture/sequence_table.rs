@@ -1,6 +1,7 @@
 //! The sequence diagram of a system as HTML: in each row the time, the lanes, and the text beside them.
 //!
-//! Statements are too long to stand on their arrows, as the labels of `sequence` do. Here the browser wraps them, and readers can copy them.
+//! Statements are too long to stand on their arrows, as the labels of `sequence` do. Here the browser wraps
+//! them, and readers can copy them.
 
 use std::fmt::Write as _;
 
@@ -13,7 +14,8 @@ const SHAPE_Y: u32 = 11;
 /// The width of a character in the name of a lane, in pixels.
 const CHAR_WIDTH: usize = 8;
 
-/// Returns the diagram. Each row is a `<div class="row" data-at="NANOSECONDS">`, and that of the wrong outcome also has the class "offending".
+/// Returns the diagram. Each row is a `<div class="row" data-at="NANOSECONDS">`, and that of the wrong
+/// outcome also has the class "offending".
 pub(super) fn to_html(selection: &Selection) -> String {
     let Selection { names, rows, omitted, .. } = selection;
     let longest = names.iter().map(String::len).max().unwrap_or(0);

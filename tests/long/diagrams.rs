@@ -497,13 +497,13 @@ fn a_server_explains_its_refusal_only_in_a_log_file() {
 fn lines_in_log_files_are_drawn_and_searched_but_data_is_not() {
     let tables = r#"logs.never = ['^panic']
 roles.web.ready = 'true'
-roles.web.run = '''cd $RUMORMILL_DATA; sleep 0.5; echo panic as data >> store.log; echo WARN twice | tee -a server.log
+roles.web.run = '''cd $RUMORMILL_DATA; sleep 0.5; echo panic as data >> orders.log; echo WARN twice | tee -a server.log
 sleep 0.5; echo panic at last >> server.log; sleep 100'''"#;
     let Some(workspace) = system(tables) else { return };
     let output = check(
         &workspace,
         "\"$RUMORMILL\" test --trace trace.jsonl",
-        &["to data/store.log", "✗"],
+        &["to data/orders.log", "✗"],
         &["to data/server.log"],
     );
     assert_says(&output, 1, &["matches logs.never: panic at last"]);

@@ -1,7 +1,9 @@
-//! Reads the requests and responses in the TCP packets of a run: SQL with its results, HTTP, and the commands of Redis.
+//! Reads the requests and responses in the TCP packets of a run: SQL with its results, HTTP, and the commands
+//! of Redis.
 //!
-//! Only observers use this module, so nothing here can change a verdict or a digest. This file puts the segments of each connection in
-//! order, and `dialogue` finds their protocol. Any bytes are valid input: what cannot be read is described by its size.
+//! Only observers use this module, so nothing here can change a verdict or a digest. This file puts the
+//! segments of each connection in order, and `dialogue` finds their protocol. Any bytes are valid input: what
+//! cannot be read is described by its size.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -75,7 +77,8 @@ impl Segment {
         (self.protocol.is_known() && !texts.is_empty()).then(|| texts.join("; "))
     }
 
-    /// Returns the JSON body of its packet with SQL or a result in place of the bytes. `None` for other protocols, which are text.
+    /// Returns the JSON body of its packet with SQL or a result in place of the bytes. `None` for other
+    /// protocols, which are text.
     pub(super) fn to_readable_body(&self, body: &str) -> Option<String> {
         if self.protocol != Protocol::Sql {
             return None;
@@ -106,7 +109,8 @@ struct Packet {
     data: Vec<u8>,
 }
 
-/// Returns whether a JSON body may be that of a TCP packet which does more than acknowledge. This saves parsing most others.
+/// Returns whether a JSON body may be that of a TCP packet which does more than acknowledge. This saves
+/// parsing most others.
 pub fn is_tcp_segment(body: &str) -> bool {
     body.strip_prefix(r#"{"type":"tcp"#).is_some_and(|rest| !rest.starts_with("_ack"))
 }
@@ -149,7 +153,8 @@ struct Connection {
     dialogue: Dialogue,
 }
 
-/// One direction of a connection. A segment is read when it is first seen, so that a dropped one has a text, too.
+/// One direction of a connection. A segment is read when it is first seen, so that a dropped one has a text,
+/// too.
 #[derive(Clone, Debug, Default)]
 struct Stream {
     /// The sequence number of the first segment that has not been read.
@@ -181,8 +186,8 @@ impl Connections {
         self.read(&body.body(), arrival)
     }
 
-    /// Reads the next packet of the run. Returns `None` for other messages, for acknowledgements, and for a segment that has arrived before
-    /// or waits for an earlier one.
+    /// Reads the next packet of the run. Returns `None` for other messages, for acknowledgements, and for a
+    /// segment that has arrived before or waits for an earlier one.
     pub(super) fn read(&mut self, body: &str, arrival: Arrival) -> Option<Segment> {
         let packet = Packet::parse(body)?;
         let connection = self.find_or_add(&packet);

@@ -1,24 +1,27 @@
-//! Which files of a server count as its logs. The rule looks only at the path, so that the manual can state it.
+//! Which files of a server count as its logs. The rule looks only at the path, so that the manual can state
+//! it.
 
 /// Words in the name of a file which say that it holds data, as in `wal.log`.
-const WORDS_OF_DATA: [&str; 9] =
-    ["aof", "append", "commit", "data", "journal", "oplog", "raft", "txn", "wal"];
+const WORDS_OF_DATA: [&str; 12] =
+    ["aof", "append", "commit", "data", "journal", "kv", "oplog", "raft", "segment", "store", "txn", "wal"];
 
 /// Words in the name of a file which say that it is a log, even in the data folder.
 const WORDS_OF_LOGS: [&str; 8] = ["access", "app", "debug", "err", "error", "server", "stderr", "stdout"];
 
-/// Returns whether the text that a server writes to this path is part of its log. Paths in the data folder begin with `data/`.
+/// Returns whether the text that a server writes to this path is part of its log. Paths in the data folder
+/// begin with `data/`.
 pub fn is_log_file(path: &str) -> bool {
     let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
     let has_word = |words: &[&str]| {
         name.split(|c: char| !c.is_ascii_alphabetic())
             .any(|word| words.iter().any(|known| word.eq_ignore_ascii_case(known)))
     };
+    let is_among_data = path.starts_with("/var/lib/") || folder.split('/').any(|part| part == "data");
     let is_in_log_folder = matches!(folder.rsplit('/').next(), Some("log" | "logs"));
     match name.rsplit_once('.') {
         _ if path.starts_with("/var/log/") => true,
         Some((stem, "log" | "err")) if stem.contains(char::is_alphabetic) && !has_word(&WORDS_OF_DATA) => {
-            !path.starts_with("data/") || is_in_log_folder || has_word(&WORDS_OF_LOGS)
+            !is_among_data || is_in_log_folder || has_word(&WORDS_OF_LOGS)
         }
         Some(_) | None => false,
     }
@@ -38,7 +41,8 @@ mod tests {
         for path in [
             "data/log",
             "data/000012.log",
-            "data/store.log",
+            "data/orders.log",
+            "/var/lib/x/orders.log",
             "./logs/WAL.log",
             "data/raft-3.log",
             "/var/logo",

@@ -1,4 +1,5 @@
-//! What servers and clients do outside the simulator's view, but observers should see: the packets of the agenda, and the lines in log files.
+//! What servers and clients do outside the simulator's view, but observers should see: the packets of the
+//! agenda, and the lines in log files.
 
 use rumormill_core::internal::{HostedPacket, clean_log_line, decode_log_line, is_tcp_segment, log_queue};
 
@@ -9,10 +10,11 @@ use crate::base::time::Time;
 use crate::process::external_node::{Body, NodeContext};
 use crate::sim::PacketHost;
 
-/// Maximum total length of the packets from the boot that are kept, in bytes. They have the logins and the prepared statements of pools.
+/// Maximum total length of the packets from the boot that are kept, in bytes. They have the logins and the
+/// prepared statements of pools.
 const MAX_BOOT_BYTES: usize = 2 << 20;
 
-/// Who has sent a packet of the agenda, and when.
+/// The sender of a packet of the agenda, and the time at which it was sent.
 #[derive(Clone, Copy)]
 pub(super) struct Departure {
     src: PacketHost,
@@ -64,7 +66,8 @@ impl Servers {
         });
     }
 
-    /// Adds what a node has written to its log files in this step to its log. A line that it has also printed counts once.
+    /// Adds what a node has written to its log files in this step to its log. A line that it has also printed
+    /// counts once.
     pub(super) fn read_log_files(&mut self, node: NodeId) {
         let has_ended = self.find_end_of_server(node).is_some();
         let (Some(disks), Some(shell)) = (&self.machines.disks, self.machines.processes.get_mut(&node))

@@ -1,4 +1,5 @@
-//! What `replay` makes of the bytes on a connection. Those of PostgreSQL and MariaDB were recorded with real servers and drivers.
+//! What `replay` makes of the bytes on a connection. Those of PostgreSQL and MariaDB were recorded with real
+//! servers and drivers.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -1,4 +1,5 @@
-//! Diagrams that follow requests through an application to its database. The events are written by hand, or drawn at random.
+//! Diagrams that follow requests through an application to its database. The events are written by hand, or
+//! drawn at random.
 
 use proptest::prelude::*;
 use rumormill::NodeId;
@@ -66,7 +67,8 @@ impl Run {
         self.events.push((end, Event::Outcome(index)));
     }
 
-    /// Adds a statement, and its result: one value, or none. `status` is `T` within a transaction, and else `I`.
+    /// Adds a statement, and its result: one value, or none. `status` is `T` within a transaction, and else
+    /// `I`.
     fn query(
         &mut self,
         caller: NodeId,
@@ -82,7 +84,8 @@ impl Run {
         self.call(connection, [caller, DB].map(PacketHost::Node), times, data);
     }
 
-    /// Adds a request of HTTP that makes these statements one after the other, each with its connection, its value and its status.
+    /// Adds a request of HTTP that makes these statements one after the other, each with its connection, its
+    /// value and its status.
     fn post(&mut self, start: u64, path: &str, statements: &[(usize, &str, &str, u8)]) {
         let data = [format!("POST {path} HTTP/1.1\r\n\r\n"), "HTTP/1.1 204 Done\r\n\r\n".to_owned()];
         self.operation([start, start + 2 + 2 * statements.len() as u64], path, Some(data));
@@ -258,6 +261,14 @@ fn a_long_statement_keeps_its_condition_and_its_result() {
         )],
     );
     run.assert_shows(&[0], &["SELECT .. FROM shop_item WHERE id = 3 FOR UPDATE → 8"], &[]);
+}
+
+#[test]
+fn a_write_is_shown_with_its_condition_behind_a_setting_and_a_long_value() {
+    let statement = format!("SET NAMES utf8; UPDATE t SET doc = '{}' WHERE version = 3", "x".repeat(3_000));
+    let mut run = Run::default();
+    run.post(50, "/save", &[(0, &statement, "", b'I')]);
+    run.assert_shows(&[0], &["UPDATE t SET doc", "WHERE version = 3"], &[]);
 }
 
 #[test]

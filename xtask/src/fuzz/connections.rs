@@ -1,4 +1,5 @@
-//! Feeds damaged recordings of connections, in segments of any length, to the readers behind `replay` and the diagrams.
+//! Feeds damaged recordings of connections, in segments of any length, to the readers behind `replay` and the
+//! diagrams.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -18,7 +19,8 @@ use super::targets::Input;
 /// Bytes that mean much as a length, a type or a separator.
 const TELLING_BYTES: &[u8] = b"\0\x01\x04\x1b\x7f\x80\xc3\xfb\xfc\xfe\xff\r\n$*?'-9";
 
-/// Returns the packets of one of the connections in a fixture, each with the side that sends it. Side 0 is the client.
+/// Returns the packets of one of the connections in a fixture, each with the side that sends it. Side 0 is
+/// the client.
 fn draw_packets(stream: &mut Stream, fixture: &str) -> Vec<(usize, JsonBody)> {
     let lines = Vec::from_iter(one(stream, &Vec::from_iter(fixture.split("\n\n"))).lines().skip(1));
     let mut segments = vec![(0, "tcp_open", Vec::new())];

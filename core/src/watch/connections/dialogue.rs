@@ -1,4 +1,5 @@
-//! The two byte streams of one connection: finds their protocol, passes them to its reader, and pairs responses with requests.
+//! The two byte streams of one connection: finds their protocol, passes them to its reader, and pairs
+//! responses with requests.
 //!
 //! A protocol is known by its first bytes, and never by a port.
 
@@ -154,7 +155,8 @@ impl Dialogue {
         }
     }
 
-    /// Makes a message of a segment, if the protocol is not known. A response then belongs to the latest request.
+    /// Makes a message of a segment, if the protocol is not known. A response then belongs to the latest
+    /// request.
     fn read_unknown(&mut self, sender: Side, data: &[u8]) -> Option<Message> {
         let (Reader::Undecided(protocol) | Reader::Unknown(protocol)) = &mut self.reader else { return None };
         let (text, effect) = match as_text(data) {

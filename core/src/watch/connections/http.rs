@@ -1,4 +1,5 @@
-//! Reads HTTP/1 (RFC 9112). A message is its first line, the headers that an application has chosen, and the start of its body.
+//! Reads HTTP/1 (RFC 9112). A message is its first line, the headers that an application has chosen, and the
+//! start of its body.
 
 use std::collections::VecDeque;
 

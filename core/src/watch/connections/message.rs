@@ -34,7 +34,8 @@ pub(crate) enum Protocol {
     Sql,
     Redis,
     Http,
-    /// An unknown protocol that has only had text so far. Each segment counts as a message, as in the next two.
+    /// An unknown protocol that has only had text so far. Each segment counts as a message, as in the next
+    /// two.
     Text,
     Binary,
     Tls,
@@ -78,9 +79,19 @@ pub(crate) struct Message {
 
 impl Message {
     pub(super) fn new(kind: MessageKind, text: &str) -> Message {
-        let words: Vec<&str> = text.split_whitespace().take(MAX_TEXT_CHARS).collect();
-        Message { kind, call: 0, text: printable(&truncate_chars(&words.join(" "), MAX_TEXT_CHARS)) }
+        let words: Vec<&str> = text.split_whitespace().collect();
+        Message { kind, call: 0, text: printable(&without_middle(&words.join(" "), MAX_TEXT_CHARS)) }
     }
+}
+
+/// Shortens a text. Its end stays, because that has the condition of a statement, or the keys of a script.
+pub(crate) fn without_middle(text: &str, max_chars: usize) -> String {
+    let count = text.chars().count();
+    if count <= max_chars {
+        return text.to_owned();
+    }
+    let half = max_chars / 2;
+    text.chars().take(half).chain(" .. ".chars()).chain(text.chars().skip(count - half)).collect()
 }
 
 /// Returns the data if it is UTF-8 without control characters other than white space.
@@ -92,7 +103,7 @@ pub(super) fn as_text(data: &[u8]) -> Option<&str> {
 /// Returns a value as text, or else its size and the words in it.
 pub(super) fn describe_value(data: &[u8]) -> String {
     if let Some(text) = as_text(data) {
-        return truncate_chars(text, MAX_VALUE_CHARS).into_owned();
+        return without_middle(text, MAX_VALUE_CHARS);
     }
     let size = format_count(data.len() as u64, "byte");
     match find_words(data) {

@@ -1,6 +1,8 @@
-//! Reads the protocol of MySQL and MariaDB: queries as text, and prepared statements with their parameters and binary rows.
+//! Reads the protocol of MySQL and MariaDB: queries as text, and prepared statements with their parameters
+//! and binary rows.
 //!
-//! Most variants of the protocol show in the length of a frame, so a connection can also be read without its handshake.
+//! Most variants of the protocol show in the length of a frame, so a connection can also be read without its
+//! handshake.
 
 use std::collections::VecDeque;
 
@@ -36,6 +38,9 @@ const QUERY_ATTRIBUTES: u64 = 1 << 27;
 // Flags of the server's status.
 const IN_TRANSACTION: u64 = 1;
 const MORE_RESULTS: u64 = 8;
+
+/// The error after which the server has rolled the whole transaction back.
+const DEADLOCK: u64 = 1_213;
 
 /// The id by which a client of MariaDB executes a statement before the server has answered its preparation.
 const LATEST_STATEMENT: u64 = 0xffff_ffff;
@@ -120,7 +125,8 @@ impl MySql {
     }
 
     fn read_greeting(&mut self, mut body: Bytes<'_>) -> Option<()> {
-        // The version, the id of the connection and a salt precede the capabilities. The character set and the status divide them.
+        // The version, the id of the connection and a salt precede the capabilities. The character set and
+        // the status divide them.
         body.take_c_string()?;
         body.take(13)?;
         let low_bits = body.take_little_endian(2)?;
@@ -197,6 +203,7 @@ impl MySql {
             // MariaDB reports progress as an error with the highest code.
             ([0xff, 0xff, 0xff, ..], _) => {}
             ([0xff, error @ ..], _) => {
+                self.is_in_transaction &= Bytes(error).take_little_endian(2)? != DEADLOCK;
                 self.results.push(describe_error(Bytes(error))?);
                 self.respond(MessageKind::Error, messages);
             }

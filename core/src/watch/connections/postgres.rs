@@ -1,7 +1,8 @@
-//! Reads version 3 of PostgreSQL's protocol: simple queries, and prepared statements with their parameters, also in a pipeline.
+//! Reads version 3 of PostgreSQL's protocol: simple queries, and prepared statements with their parameters,
+//! also in a pipeline.
 //!
-//! Each Query and each Execute is a request, and gets exactly one response. The login and the preparation of statements give a message only
-//! if they fail.
+//! Each Query and each Execute is a request, and gets exactly one response. The login and the preparation of
+//! statements give a message only if they fail.
 
 use std::collections::VecDeque;
 

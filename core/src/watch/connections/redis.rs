@@ -42,6 +42,10 @@ impl Redis {
                 *self = Redis::Replicating;
                 return Ok(());
             }
+            // Replies can then no longer be paired with their commands.
+            if name == "CLIENT" && words.get(1).is_some_and(|word| word.eq_ignore_ascii_case("REPLY")) {
+                return Err(Stop::Unreadable);
+            }
             if name.ends_with("SUBSCRIBE") {
                 *self = Redis::Subscribed;
             }

@@ -1,4 +1,5 @@
-//! SQL statements and their results as text, for both PostgreSQL and MySQL. This module knows no wire format, and parses no SQL.
+//! SQL statements and their results as text, for both PostgreSQL and MySQL. This module knows no wire format,
+//! and parses no SQL.
 
 use std::ops::Range;
 
@@ -9,7 +10,8 @@ pub(super) const NULL: &str = "NULL";
 /// Stands for a statement whose preparation is not among the events.
 pub(super) const UNKNOWN_STATEMENT: &str = "<a statement that was prepared earlier>";
 
-/// A list of selected columns that is longer than this, in bytes, is left out of a long statement. The result names them.
+/// A list of selected columns that is longer than this, in bytes, is left out of a long statement. The result
+/// names them.
 const MAX_COLUMNS_BYTES: usize = 40;
 
 /// Returns a value as it would stand in a statement.
@@ -65,7 +67,11 @@ pub(super) fn with_parameters(statement: &str, marker: u8, parameters: &[String]
 
 pub(super) fn to_request(statement: &str) -> Message {
     let statement = without_leading_comments(statement).trim_end().trim_end_matches(';');
-    Message::new(MessageKind::Request(find_effect(&statement.to_ascii_lowercase())), statement)
+    let code = statement.split('\'').step_by(2).collect::<String>().to_ascii_lowercase();
+    let effects: Vec<Effect> = code.split(';').map(find_effect).collect();
+    let strongest =
+        [Effect::Writes, Effect::Reads, Effect::Controls].into_iter().find(|effect| effects.contains(effect));
+    Message::new(MessageKind::Request(strongest.unwrap_or(Effect::Prepares)), statement)
 }
 
 fn without_leading_comments(mut statement: &str) -> &str {
@@ -87,6 +93,7 @@ fn find_effect(statement: &str) -> Effect {
         Some("begin" | "start" | "commit" | "end" | "rollback" | "abort" | "savepoint" | "release") => {
             Effect::Controls
         }
+        Some("set") if has_any(&["autocommit", "isolation"]) => Effect::Controls,
         Some("set")
             if has_any(&[
                 "names ",
@@ -110,7 +117,8 @@ fn find_effect(statement: &str) -> Effect {
     }
 }
 
-/// Shortens what object-relational mappers write: quoted names, the name of the only table before each column, and long lists of columns.
+/// Shortens what object-relational mappers write: quoted names, the name of the only table before each
+/// column, and long lists of columns.
 pub(crate) fn abbreviate(statement: &str) -> String {
     let lower = statement.to_ascii_lowercase();
     let table = [" from ", "update ", " into "].iter().find_map(|word| Some(lower.find(word)? + word.len()));

@@ -1,6 +1,7 @@
 //! Adapts what the rules propose to a diagram that follows requests through a service.
 //!
-//! The calls tell most of the story there. So other messages, the writes of a database and the lines of an access log would only be noise.
+//! The calls tell most of the story there. So other messages, the writes of a database and the lines of an
+//! access log would only be noise.
 
 use super::analysis::{Analysis, Role};
 use super::candidates::{Candidate, Subject};
@@ -65,7 +66,8 @@ pub(super) fn adapt<'a>(
     Proposals { cited, faults: list_faults(analysis, proposals, steps), stages, rest: Vec::new() }
 }
 
-/// Returns the faults that have hit the shown calls, or all if there are few, and what the rules show together with faults.
+/// Returns the faults that have hit the shown calls, or all if there are few, and what the rules show
+/// together with faults.
 fn list_faults<'a>(
     analysis: &Analysis<'_>,
     proposals: &Proposals<'a>,

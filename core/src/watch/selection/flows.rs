@@ -1,8 +1,9 @@
 //! Follows the requests of client programs through all tiers of a system.
 //!
-//! A *call* is a request on a connection with its response. A *flow* is all calls that one request of a client causes, or one round of a
-//! background job. `calls` finds the calls, `owners` their flows, and `suspects` the flows that explain the failure. `steps` takes the calls
-//! that fit into a diagram, `faults` finds what has hit them, and `wording` puts them into words.
+//! A *call* is a request on a connection with its response. A *flow* is all calls that one request of a
+//! client causes, or one round of a background job. `calls` finds the calls, `owners` their flows, and
+//! `suspects` the flows that explain the failure. `steps` takes the calls that fit into a diagram, `faults`
+//! finds what has hit them, and `wording` puts them into words.
 
 use rumormill_node::internal::label_of;
 
@@ -39,7 +40,8 @@ pub(super) struct Flows<'a> {
     pub(super) serials: IndexSet<u64>,
     /// Whether clients have sent packets.
     pub(super) has_clients: bool,
-    /// Whether the followed requests pass through several tiers, or consist of SQL. Their calls then get most of a diagram.
+    /// Whether the followed requests pass through several tiers, or consist of SQL. Their calls then get most
+    /// of a diagram.
     pub(super) is_service: bool,
 }
 
@@ -68,8 +70,8 @@ impl<'a> Flows<'a> {
         flows
     }
 
-    /// Returns whether a followed request leads to SQL, or to a readable call of a node that is no peer of its caller.
-    /// Peers call each other, get requests of the workload, or have the same role.
+    /// Returns whether a followed request leads to SQL, or to a readable call of a node that is no peer of
+    /// its caller. Peers call each other, get requests of the workload, or have the same role.
     fn has_tiers(&self, analysis: &Analysis<'_>) -> bool {
         let links: IndexSet<_> = self.calls.iter().map(|call| (call.caller, call.callee)).collect();
         let asked: IndexSet<NodeId> = analysis.requests.iter().map(|request| request.node).collect();

@@ -1,6 +1,7 @@
 //! The TCP segments of a run, as far as they open or end a connection, or have data.
 //!
-//! They are read when they are observed, because a statement may have been prepared long before the events that a timeline keeps.
+//! They are read when they are observed, because a statement may have been prepared long before the events
+//! that a timeline keeps.
 
 use super::timeline::Fate;
 use crate::base::time::Time;

@@ -1,4 +1,5 @@
-//! The text that programs write to their log files, until the simulator takes it. The model of the disk never reads it.
+//! The text that programs write to their log files, until the simulator takes it. The model of the disk never
+//! reads it.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -28,7 +29,8 @@ impl LogText {
 }
 
 impl Disk {
-    /// Returns whether what is written to this real path should be passed to [`note_log_text`](Disk::note_log_text).
+    /// Returns whether what is written to this real path should be passed to
+    /// [`note_log_text`](Disk::note_log_text).
     pub(crate) fn wants_log_text(&self, path: &Path) -> bool {
         self.log_text.lines.len() < MAX_LOG_BYTES && is_log_file(&self.shorten(path).to_string_lossy())
     }

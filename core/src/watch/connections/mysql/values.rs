@@ -42,7 +42,8 @@ pub(super) struct Parameters {
 }
 
 impl Parameters {
-    /// Returns the values of an execution. `body` begins after the id of the statement, with its flags and its number of iterations.
+    /// Returns the values of an execution. `body` begins after the id of the statement, with its flags and
+    /// its number of iterations.
     pub(super) fn take_execution(&mut self, mut body: Bytes<'_>) -> Option<Vec<String>> {
         body.take(5)?;
         if self.have_names && self.count > 0 {

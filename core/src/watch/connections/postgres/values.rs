@@ -25,7 +25,8 @@ const MICROS_PER_DAY: i64 = 86_400_000_000;
 /// Maximum number of groups of four digits on each side of a decimal point.
 const MAX_DIGIT_GROUPS: i64 = 16;
 
-/// Returns a value as it would stand in a statement. Without a type, what has the size of an integer and is no text counts as one.
+/// Returns a value as it would stand in a statement. Without a type, what has the size of an integer and is
+/// no text counts as one.
 pub(super) fn describe_binary(data: &[u8], type_id: Option<u64>) -> String {
     let width = data.len() as u64;
     let bits = Bytes(data).take_big_endian(width.min(8)).unwrap_or_default();

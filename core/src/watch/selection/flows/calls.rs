@@ -18,7 +18,8 @@ pub(super) struct Call<'a> {
     /// `None` if the server has sent something by itself.
     pub(super) request: Option<Leg<'a>>,
     pub(super) response: Option<Leg<'a>>,
-    /// The end of the connection, if that comes before the response has arrived, or while the call's transaction is open.
+    /// The end of the connection, if that comes before the response has arrived, or while the call's
+    /// transaction is open.
     pub(super) break_off: Option<Leg<'a>>,
     /// Whether its protocol promises a response.
     pub(super) awaits_response: bool,
@@ -61,7 +62,8 @@ impl<'a> Call<'a> {
         self.response.map_or("", |leg| leg.text)
     }
 
-    /// Returns the tables that a statement names, or the first argument of another request, which is usually a key.
+    /// Returns the tables that a statement names, or the first argument of another request, which is usually
+    /// a key.
     pub(super) fn list_subjects(&self) -> Vec<&'a str> {
         let words: Vec<&str> = self
             .request_text()
@@ -105,7 +107,8 @@ struct ConnectionState {
     /// The calls whose responses have not arrived, by their numbers within the connection.
     open_calls: IndexMap<usize, usize>,
     latest: Option<usize>,
-    /// The latest call, if it stands for packets that complete no message: the opening, the login, or the preparation of a statement.
+    /// The latest call, if it stands for packets that complete no message: the opening, the login, or the
+    /// preparation of a statement.
     handshake: Option<usize>,
     transaction: Option<usize>,
     has_ended: bool,
@@ -133,7 +136,8 @@ pub(super) fn find_calls(transfers: &[(Passage, Segment)]) -> (Vec<Call<'_>>, In
     (calls, serials)
 }
 
-/// Returns the connections of clients, and those on which the server answers at least every third segment. Others are streams between peers.
+/// Returns the connections of clients, and those on which the server answers at least every third segment.
+/// Others are streams between peers.
 fn find_dialogues(transfers: &[(Passage, Segment)]) -> IndexSet<usize> {
     let mut counts: IndexMap<usize, [usize; 2]> = IndexMap::default();
     let mut dialogues = IndexSet::default();
@@ -274,7 +278,7 @@ impl<'a> SegmentReader<'_, 'a> {
                     "the next request is lost, because the connection is reset"
                 }
                 (SegmentKind::Reset, _) => "the connection is reset",
-                _ if transaction.is_some() => "the connection closes, with an open transaction",
+                _ if transaction.is_some() && !is_open => "the connection closes, with an open transaction",
                 (_, Side::Client) => "gives up, and closes the connection",
                 (_, Side::Server) if *is_within_response => {
                     "the connection closes in the middle of the answer"

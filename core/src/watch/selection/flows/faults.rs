@@ -1,4 +1,5 @@
-//! Finds the faults that have hit the shown calls. A failure that is not fully shrunk has many others, which may be nearer in time.
+//! Finds the faults that have hit the shown calls. A failure that is not fully shrunk has many others, which
+//! may be nearer in time.
 
 use super::calls::{Call, Leg};
 use super::steps::Steps;
@@ -56,7 +57,8 @@ impl<'c> Hit<'c> {
 }
 
 impl Steps<'_> {
-    /// Returns the faults that break a call off, then those that drop or delay one, then the first that ends each server after a call.
+    /// Returns the faults that break a call off, then those that drop or delay one, then the first that ends
+    /// each server after a call.
     pub(in crate::watch::selection) fn find_faults<'c>(
         &self,
         candidates: &[&'c Candidate],

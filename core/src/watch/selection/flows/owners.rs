@@ -1,7 +1,8 @@
 //! Finds for each call the work that has made it.
 //!
-//! A node's threads are not visible, and a pool shares its connections among requests. But a program takes no virtual time, so a call
-//! usually leaves in the instant in which its cause has arrived. Ids, transactions and values decide the other cases.
+//! A node's threads are not visible, and a pool shares its connections among requests. But a program takes no
+//! virtual time, so a call usually leaves in the instant in which its cause has arrived. Ids, transactions
+//! and values decide the other cases.
 
 use std::cmp::Reverse;
 
@@ -92,6 +93,8 @@ struct Fit {
     has_same_connection: bool,
     /// Programs handle their inputs in order. Of finished tasks, the latest is taken.
     input_serial: Option<Reverse<u64>>,
+    /// Whether the task has just got an input.
+    is_woken: bool,
 }
 
 struct Finder<'r, 'a> {
@@ -127,7 +130,8 @@ pub(super) fn find_flows(calls: &[Call<'_>], analysis: &Analysis<'_>) -> (Vec<Fl
     (finder.flows, finder.owners)
 }
 
-/// Returns for each call the text that tells whose it is: its own, or for a BEGIN or a login that of the statement which follows.
+/// Returns for each call the text that tells whose it is: its own, or for a BEGIN or a login that of the
+/// statement which follows.
 fn find_purposes<'a>(calls: &[Call<'a>]) -> Vec<&'a str> {
     let mut next: IndexMap<usize, (Time, &str)> = IndexMap::default();
     let mut purposes = vec![""; calls.len()];
@@ -242,7 +246,8 @@ impl<'a> Finder<'_, 'a> {
         owner
     }
 
-    /// Returns the position of the task that has made a call. `None` if the call begins a round in the background.
+    /// Returns the position of the task that has made a call. `None` if the call begins a round in the
+    /// background.
     fn find_task(&self, node: NodeId, call: &Call<'_>, purpose: &str) -> Option<usize> {
         let tasks = self.tasks.get(&node)?;
         let recent = |task: &Task<'_>| {
@@ -260,10 +265,10 @@ impl<'a> Finder<'_, 'a> {
         let values: Vec<&str> = find_values(purpose).collect();
         let is_background = self.background_kinds.contains(&(call.caller, EventKind::of_line(purpose)));
         let fits = tasks.iter().enumerate().filter_map(|(position, task)| {
-            let (fit, is_woken) = self.measure_fit(task, call, &values)?;
+            let fit = self.measure_fit(task, call, &values)?;
             let may_have_slept = fit.is_open || (fit.shared_values > 0 && self.is_unattended(task));
             let is_plausible =
-                is_woken || fit.has_id || fit.is_in_own_transaction || (may_have_slept && !is_background);
+                fit.is_woken || fit.has_id || fit.is_in_own_transaction || (may_have_slept && !is_background);
             is_plausible.then_some((fit, position))
         });
         let (fit, position) = fits.max()?;
@@ -276,13 +281,14 @@ impl<'a> Finder<'_, 'a> {
         (!is_next_round).then_some(position)
     }
 
-    /// Returns whether no answer shows the end of a task: it runs in the background, or its caller has given up.
+    /// Returns whether no answer shows the end of a task: it runs in the background, or its caller has given
+    /// up.
     fn is_unattended(&self, task: &Task<'_>) -> bool {
         task.owner.parent.is_none_or(|parent| self.calls[parent].response.is_none())
     }
 
-    /// Also returns whether the task has just got an input. Returns `None` if it does not exist at the time of the call.
-    fn measure_fit(&self, task: &Task<'_>, call: &Call<'_>, values: &[&str]) -> Option<(Fit, bool)> {
+    /// Returns `None` if the task does not exist at the time of the call.
+    fn measure_fit(&self, task: &Task<'_>, call: &Call<'_>, values: &[&str]) -> Option<Fit> {
         let Passage { sent: now, serial, .. } = call.first;
         if task.dies_at < now {
             return None;
@@ -323,7 +329,8 @@ impl<'a> Finder<'_, 'a> {
 
         let shared = values.iter().filter(|value| task.values.contains(**value));
         let has_begun = |first: usize| self.owners.get(first) == Some(&task.owner);
-        let fit = Fit {
+        Some(Fit {
+            is_woken,
             has_id: shared.clone().any(|value| self.analysis.request_ids.contains_key(*value)),
             is_in_own_transaction: (goes_on || is_woken)
                 && !is_waiting
@@ -337,7 +344,6 @@ impl<'a> Finder<'_, 'a> {
             } else {
                 input.map(|input| Reverse(input.serial))
             },
-        };
-        Some((fit, is_woken))
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! Takes the calls of the chosen flows that fit into a diagram, and finds the place of each of their messages among the other events.
+//! Takes the calls of the chosen flows that fit into a diagram, and finds the place of each of their messages
+//! among the other events.
 
 use super::calls::{Call, Leg};
 use super::{CHECK_LANE, CLIENT_LANE, Flows, to_lane};
@@ -265,7 +266,8 @@ impl<'a> Steps<'a> {
         steps
     }
 
-    /// Notes the request of a flow, if any of its calls is chosen. In HTTP, the client's messages say all about the request and its outcome.
+    /// Notes the request of a flow, if any of its calls is chosen. In HTTP, the client's messages say all
+    /// about the request and its outcome.
     fn add_request(&mut self, flow: usize) {
         let Flows { calls, flows, is_service, .. } = self.flows;
         let Some(index) = flows[flow].request() else { return };
@@ -290,9 +292,11 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Puts responses into the rows of their requests where that keeps the order. `others` are the positions of all other rows.
+    /// Puts responses into the rows of their requests where that keeps the order. `others` are the positions
+    /// of all other rows.
     ///
-    /// Such a row is about the server, which gets the request and answers. Only messages that arrive after its answer may lie between.
+    /// Such a row is about the server, which gets the request and answers. Only messages that arrive after
+    /// its answer may lie between.
     pub(in crate::watch::selection) fn join_responses(&mut self, others: &[usize]) {
         for last in (0..self.list.len()).rev() {
             let response = self.list[last];
@@ -308,7 +312,8 @@ impl<'a> Steps<'a> {
 
             let answered = response.leg.passage.sent;
             let is_later = |step: &Step<'_>| {
-                // Within one instant, a call that the server answers sooner may be what this one has waited for.
+                // Within one instant, a call that the server answers sooner may be what this one has waited
+                // for.
                 let overtakes = step.leg.passage.dst == request.leg.passage.dst
                     && self.flows.calls[step.call]
                         .response
@@ -335,7 +340,8 @@ impl<'a> Steps<'a> {
         })
     }
 
-    /// Returns whether a database answers a shown statement with an error at this time. Its log then only repeats that.
+    /// Returns whether a database answers a shown statement with an error at this time. Its log then only
+    /// repeats that.
     pub(in crate::watch::selection) fn has_sql_error(&self, node: NodeId, at: Time) -> bool {
         self.list.iter().any(|step| {
             let call = &self.flows.calls[step.call];
@@ -350,7 +356,8 @@ impl<'a> Steps<'a> {
         self.list.iter().flat_map(|step| [step.leg.passage.src, step.leg.passage.dst]).map(to_lane)
     }
 
-    /// Returns a key that sorts lanes as requests travel: the client, the tiers, and then what only background jobs use.
+    /// Returns a key that sorts lanes as requests travel: the client, the tiers, and then what only
+    /// background jobs use.
     pub(in crate::watch::selection) fn rank_lane(&self, lane: NodeId) -> impl Ord + use<> {
         let Flows { calls, owners, flows, is_service, .. } = self.flows;
         let served = self.calls.iter().filter(|call| *is_service && to_lane(calls[**call].callee) == lane);

@@ -1,7 +1,8 @@
 //! Chooses the flows that explain a failure.
 //!
-//! The main ones are those that the check cites or names. If there are none, they are those with the clearest sign of trouble. Other flows
-//! follow by what ties them to a main one. docs/reference/diagrams.md lists the rules.
+//! The main ones are those that the check cites or names. If there are none, they are those with the clearest
+//! sign of trouble. Other flows follow by what ties them to a main one. docs/reference/diagrams.md lists the
+//! rules.
 
 use std::cmp::Reverse;
 
@@ -16,7 +17,8 @@ use crate::watch::selection::contrast::FEW;
 use crate::watch::selection::event_kind::EventKind;
 use crate::watch::selection::identifiers::find_values;
 
-/// In a run with at most this many requests that write, each of them probably matters: shrinking has removed the others.
+/// In a run with at most this many requests that write, each of them probably matters: shrinking has removed
+/// the others.
 const FEW_WRITERS: usize = 5;
 /// Maximum number of flows that are shown because they are tied to a main one.
 const MAX_RELATED: usize = 8;
@@ -134,7 +136,8 @@ pub(super) fn find_suspects(flows: &Flows<'_>, analysis: &Analysis<'_>) -> Suspe
     suspects
 }
 
-/// Returns when the final requests begin, which the events do not say. They follow a pause, and then each other until the run ends.
+/// Returns when the final requests begin, which the events do not say. They follow a pause, and then each
+/// other until the run ends.
 fn find_settled(analysis: &Analysis<'_>) -> Time {
     let Analysis { requests, entries, focus, .. } = analysis;
     let mut next = focus.until.unwrap_or(Time::MAX);
@@ -150,7 +153,8 @@ fn find_settled(analysis: &Analysis<'_>) -> Time {
     focus.cited.iter().find(|cited| cited.is_final).map_or(Time::MAX, |cited| cited.invoked)
 }
 
-/// Returns whether a call writes outside a transaction or commits one, while it or a call that it serves breaks off or fails.
+/// Returns whether a call writes outside a transaction or commits one, while it or a call that it serves
+/// breaks off or fails.
 fn is_unconfirmed_change(flows: &Flows<'_>, index: usize) -> bool {
     let call = &flows.calls[index];
     let is_change = (call.effect == Effect::Writes && call.transaction.is_none())
@@ -220,7 +224,8 @@ impl<'a> Profile<'a> {
         !self.writes.is_empty()
     }
 
-    /// Returns whether two flows may work on the same data. A background job, or a request without values, may use all of a table.
+    /// Returns whether two flows may work on the same data. A background job, or a request without values,
+    /// may use all of a table.
     fn has_data_of(&self, other: &Profile<'a>) -> bool {
         let is_broad = [self, other].iter().any(|profile| !profile.is_request() || profile.sent.is_empty());
         self.count_shared(&other.sent) > 0 || (is_broad && !self.subjects.is_disjoint(&other.subjects))
@@ -250,7 +255,8 @@ impl<'r, 'a> Chooser<'r, 'a> {
         chooser
     }
 
-    /// Returns whether a flow is a round in the background like many others, such as a poll that finds nothing.
+    /// Returns whether a flow is a round in the background like many others, such as a poll that finds
+    /// nothing.
     fn is_routine(&self, profile: &Profile<'_>) -> bool {
         profile.source == Source::Background && self.courses[&profile.course] > FEW
     }
@@ -305,7 +311,8 @@ impl<'r, 'a> Chooser<'r, 'a> {
         (self.analysis.focus.until?.since(last.end) <= MAX_AGE).then_some(flow)
     }
 
-    /// Returns the flows with the clearest sign of trouble. Among equals, they have the values of the failed check, and come last.
+    /// Returns the flows with the clearest sign of trouble. Among equals, they have the values of the failed
+    /// check, and come last.
     fn guess_main(&self, witnesses: &[usize]) -> Vec<usize> {
         let mut values: IndexSet<&str> = find_values(&self.analysis.focus.sentence).collect();
         values.extend(witnesses.iter().flat_map(|flow| &self.profiles[flow].sent));
@@ -338,7 +345,8 @@ impl<'r, 'a> Chooser<'r, 'a> {
     fn find_related(&self, suspects: &Suspects) -> Vec<usize> {
         let mut signs = self.find_ties(&suspects.main);
         signs.retain(|(flow, _)| suspects.iter().all(|other| other != *flow));
-        // A weak sign would only distract from a fault or a race that explains the failure. But another kind of work at that time may be part of it.
+        // A weak sign would only distract from a fault or a race that explains the failure. But another kind
+        // of work at that time may be part of it.
         let is_explained = suspects.main.iter().any(|flow| self.profiles[flow].is_disturbed)
             || self.pairs.iter().any(|(both, sign)| {
                 *sign >= Sign::Races && both.iter().any(|flow| suspects.main.contains(flow))
@@ -440,7 +448,8 @@ impl<'r, 'a> Chooser<'r, 'a> {
         signs
     }
 
-    /// Returns the ids of requests that a flow has sent, and those that it has got unless they are a whole list.
+    /// Returns the ids of requests that a flow has sent, and those that it has got unless they are a whole
+    /// list.
     fn list_ids(&self, profile: &Profile<'a>) -> Vec<&'a str> {
         let find = |values: &IndexSet<&'a str>| -> Vec<&'a str> {
             values.iter().copied().filter(|value| self.analysis.request_ids.contains_key(*value)).collect()

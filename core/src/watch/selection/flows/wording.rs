@@ -8,7 +8,7 @@ use crate::base::hash::IndexSet;
 use crate::base::rounded::{TimeFormat, format_span};
 use crate::base::text::{format_count, truncate_chars};
 use crate::sim::PacketHost;
-use crate::watch::connections::message::{Effect, Protocol};
+use crate::watch::connections::message::{Effect, Protocol, without_middle};
 use crate::watch::connections::sql::abbreviate;
 use crate::watch::selection::analysis::Role;
 use crate::watch::selection::identifiers::find_values;
@@ -20,7 +20,8 @@ const MAX_REQUEST_CHARS: usize = 220;
 const MAX_RESPONSE_CHARS: usize = 110;
 /// A longer statement loses what an object-relational mapper has added.
 const MAX_VERBATIM_CHARS: usize = 90;
-/// Length of the start of a long response, and of what is shown on each side of a followed id in it, in characters.
+/// Length of the start of a long response, and of what is shown on each side of a followed id in it, in
+/// characters.
 const START_CHARS: usize = 44;
 const CONTEXT_CHARS: usize = 14;
 
@@ -71,7 +72,8 @@ impl Steps<'_> {
         calls.flat_map(Call::legs).map(|leg| leg.passage.serial).collect::<IndexSet<_>>().len()
     }
 
-    /// Returns a letter for the request behind a call, with the number of its attempt from the second on. A lone request needs none.
+    /// Returns a letter for the request behind a call, with the number of its attempt from the second on. A
+    /// lone request needs none.
     fn name_owner(&self, call: usize) -> Option<String> {
         let Flows { calls, owners, flows, suspects, is_service, .. } = self.flows;
         let root_of = |call: usize| self.list_ancestors(call).last().unwrap_or(call);
@@ -116,8 +118,10 @@ impl Steps<'_> {
                 truncate_chars(&text.split(' ').take(2).collect::<Vec<_>>().join(" "), START_CHARS)
                     .into_owned()
             }
-            Protocol::Sql if text.chars().count() > MAX_VERBATIM_CHARS => without_middle(&abbreviate(text)),
-            _ => without_middle(text),
+            Protocol::Sql if text.chars().count() > MAX_VERBATIM_CHARS => {
+                without_middle(&abbreviate(text), MAX_REQUEST_CHARS)
+            }
+            _ => without_middle(text, MAX_REQUEST_CHARS),
         }
     }
 
@@ -195,7 +199,8 @@ impl Steps<'_> {
         remarks
     }
 
-    /// Says what the text of a request does not show: that it is repeated, or where it stands towards transactions and other calls.
+    /// Says what the text of a request does not show: that it is repeated, or where it stands towards
+    /// transactions and other calls.
     fn describe_context(&self, index: usize) -> Vec<String> {
         let Flows { calls, owners, flows, .. } = self.flows;
         let call = &calls[index];
@@ -247,14 +252,4 @@ impl Steps<'_> {
             }
         }
     }
-}
-
-/// Shortens a request. Its end stays, because that has the condition of a statement, or the keys of a script.
-fn without_middle(text: &str) -> String {
-    let count = text.chars().count();
-    if count <= MAX_REQUEST_CHARS {
-        return text.to_owned();
-    }
-    let half = MAX_REQUEST_CHARS / 2;
-    text.chars().take(half).chain(" .. ".chars()).chain(text.chars().skip(count - half)).collect()
 }
