@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rumormill_core::internal::{FaultEffect, fault_effects};
+
 use super::hunt_result::Finding;
 use super::progress::ProgressOutput;
 use super::reach::FaultGroup;
@@ -206,12 +208,19 @@ impl Examiner<'_> {
         shrunk.write_result?;
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
+        let mut faults = BTreeSet::new();
+        for (fault, effect) in scenario.faults.iter().zip(fault_effects(summary, scenario)) {
+            // A search that was stopped may have left faults that do nothing.
+            if effect == FaultEffect::TookEffect || shrunk.continue_command.is_none() {
+                faults.insert(FaultGroup::of(&fault.fault));
+            }
+        }
         examined
             .drawables
             .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
         Ok(Finding {
             message: Report::new(scenario, summary, Overridden::Yes, "").describe_cause(),
-            faults: scenario.faults.iter().map(|fault| FaultGroup::of(&fault.fault)).collect(),
+            faults,
             is_minimal: shrunk.continue_command.is_none(),
             file: Some(path),
             continue_command: shrunk.continue_command,

@@ -210,7 +210,7 @@ impl Args {
             && !(file.scenario.expect.bounds.is_empty() && file.scenario.deviations.is_empty())
         {
             print_note(
-                "note: a hunt draws other faults than the scenario, so it ignores `expect` and `deviations`",
+                "note: a hunt draws other faults than the scenario, so it ignores `expect` and any `deviations`; the workload still judges every run",
             );
         }
         self.scenario.to_settings(protocols, &self.program, &self.overrides, file.as_ref())

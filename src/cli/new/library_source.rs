@@ -76,7 +76,8 @@ impl LibrarySource {
 
     /// Returns what the user must do before the crate of this name builds, if anything.
     pub(super) fn advice(&self, name: &str) -> Option<String> {
-        (*self == LibrarySource::Unknown).then(|| {
+        let has_checkout = Path::new(name).join(EXPECTED_CHECKOUT).join("node/Cargo.toml").exists();
+        (*self == LibrarySource::Unknown && !has_checkout).then(|| {
             format!(
                 "The crate needs the source of rumormill {}, and this program does not know where it is.\n\
                  With the URL of rumormill's repository, run this in the current folder:\n\n  \
