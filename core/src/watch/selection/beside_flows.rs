@@ -13,6 +13,7 @@ use super::log_lines::{is_about_access, is_noise, is_of_client};
 use super::rules::Proposals;
 use super::timeline::{Life, Note};
 use crate::base::hash::IndexSet;
+use crate::watch::connections::is_tcp_segment;
 
 /// Maximum number of faults, and of the rows that are neither faults nor calls.
 pub(super) const MAX_FAULTS: usize = 8;
@@ -133,7 +134,7 @@ fn adds_to_calls(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'
         }
         Subject::Note(_, note, _) => matches!(note, Note::Stalls(_) | Note::Waits),
         Subject::Messages(_) => {
-            !steps.flows.serials.contains(&entry.serial)
+            (!is_tcp_segment(&entry.body) || steps.flows.serials.contains(&entry.serial))
                 && analysis.mentions[candidate.position]
                 && analysis.texts.at(candidate.position).content != Content::Opaque
         }

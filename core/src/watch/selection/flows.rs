@@ -36,7 +36,7 @@ pub(super) struct Flows<'a> {
     owners: Vec<Owner>,
     flows: Vec<Flow>,
     suspects: Suspects,
-    /// The serial numbers of the events that belong to calls.
+    /// The serial numbers of the segments with new data that belong to no call.
     pub(super) serials: IndexSet<u64>,
     /// Whether clients have sent packets.
     pub(super) has_clients: bool,

@@ -116,7 +116,7 @@ struct ConnectionState {
     is_within_response: bool,
 }
 
-/// Returns the calls in the order in which they are first seen, and the serial numbers of their events.
+/// Returns the calls in the order in which they are first seen, and the serial numbers of the other segments.
 pub(super) fn find_calls(transfers: &[(Passage, Segment)]) -> (Vec<Call<'_>>, IndexSet<u64>) {
     let dialogues = find_dialogues(transfers);
     let mut states: IndexMap<usize, ConnectionState> = IndexMap::default();
@@ -127,9 +127,9 @@ pub(super) fn find_calls(transfers: &[(Passage, Segment)]) -> (Vec<Call<'_>>, In
             && !segment.protocol.is_known()
             && !dialogues.contains(&segment.connection)
         {
+            serials.insert(passage.serial);
             continue;
         }
-        serials.insert(passage.serial);
         let state = states.entry(segment.connection).or_default();
         SegmentReader { calls: &mut calls, state, passage: *passage, segment }.read();
     }

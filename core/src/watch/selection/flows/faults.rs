@@ -89,6 +89,14 @@ impl Steps<'_> {
             });
             found.extend(longest.map(|(index, _)| index));
         }
+        // A short pause makes no call late, but the lane of its node is dotted.
+        for step in &self.list {
+            let ends = [step.leg.passage.src, step.leg.passage.dst].map(to_lane);
+            found.extend(hits.iter().position(|hit| {
+                matches!(hit.candidate.subject, Subject::Life(node, Life::Pauses) if ends.contains(&node))
+                    && (hit.from..=hit.until).contains(&step.at)
+            }));
+        }
         for call in calls.clone() {
             for node in [call.callee, call.caller].map(to_lane) {
                 found.extend(hits.iter().position(|hit| {
