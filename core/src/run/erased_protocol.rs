@@ -8,6 +8,7 @@ use crate::base::value::Value;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
+use crate::sim::reactive::steering::Steering;
 use crate::sim::{Observer, WhenBusy};
 use crate::watch::log_sink::{LogObserver, LogSink};
 
@@ -63,6 +64,12 @@ pub trait Protocol: Sync {
         log: &Arc<dyn LogSink>,
     ) -> Summary {
         self.run(scenario, reseed, Some(&mut LogObserver::new(&**log, observer)))
+    }
+
+    /// Like [`run`](Protocol::run), with the additions of a search. They apply only to programs.
+    #[doc(hidden)]
+    fn run_steered(&self, scenario: &Scenario, _steering: &Steering, observer: &mut dyn Observer) -> Summary {
+        self.run(scenario, None, Some(observer))
     }
 
     /// Runs and judges the scenario like [`run`](Protocol::run), but may omit the digest, which is then

@@ -53,6 +53,11 @@ impl WarningKind {
         WarningKind::about(WarningTopic::Nodes, cause)
     }
 
+    /// Returns the kind of the warning that a listed fault with this name had no effect.
+    pub fn of_idle_fault(name: &'static str, cause: NoEffectCause) -> WarningKind {
+        WarningKind::about(WarningTopic::Faults, &(name, cause))
+    }
+
     /// Returns the kind of all warnings with this topic and this cause.
     pub fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
         WarningKind {
@@ -126,7 +131,7 @@ impl Warning<'_> {
         match *self {
             Warning::FewResults { .. } => WarningKind::about(LeftOut, &variant),
             Warning::EndlessMessages(_) => WarningKind::about(Nodes, &variant),
-            Warning::IneffectiveFault { name, cause, .. } => WarningKind::about(Faults, &(name, cause)),
+            Warning::IneffectiveFault { name, cause, .. } => WarningKind::of_idle_fault(name, cause),
             Warning::NoFaultsOfKind { kind, .. } | Warning::IneffectiveKind { kind, .. } => {
                 WarningKind { is_about_drawn_kind: true, ..WarningKind::about(Faults, &(variant, kind)) }
             }

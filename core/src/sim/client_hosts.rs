@@ -28,7 +28,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     pub(super) fn next_invocation(&self) -> Time {
         let due = self.clients.next_due();
-        N::client_hosts(&self.config).map_or(due, |hosts| due.max(hosts.requests_wait_until()))
+        N::client_hosts(&self.config)
+            .map_or(due, |hosts| due.max(hosts.requests_wait_until()).max(self.driver_holds_requests_until()))
     }
 
     pub(super) fn run_client_host_event(&mut self) {

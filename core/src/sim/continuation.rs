@@ -19,7 +19,12 @@ pub fn with_next_observer<'b, N: Node, W>(
 ) -> Sim<'b, N, W> {
     let log = sim.observer.as_ref().map(|earlier| earlier.log.clone()).unwrap_or_default();
     Sim {
-        observer: observer.map(|observer| AttachedObserver { observer: Some(observer), log, reactor: None }),
+        observer: observer.map(|observer| AttachedObserver {
+            observer: Some(observer),
+            log,
+            reactor: None,
+            driver: None,
+        }),
         ..sim
     }
 }

@@ -260,8 +260,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             self.write_notes_to(&log);
         }
         self.adjusts_deliveries |= observer.wants_sends();
-        let reactor = self.observer.take().and_then(|earlier| earlier.reactor);
-        self.observer = Some(AttachedObserver { observer: Some(observer), log, reactor });
+        let earlier = self.observer.take().unwrap_or_default();
+        self.observer = Some(AttachedObserver { observer: Some(observer), log, ..earlier });
         self
     }
 

@@ -4,7 +4,9 @@ use std::fmt;
 
 use super::TraceEvent;
 use super::reactive::reactor::Reactor;
+use super::reactive::steering::SharedDriver;
 use crate::base::id::{ClientId, NodeId};
+use crate::base::thread_pool::lock;
 use crate::base::time::Time;
 use crate::node::Rejection;
 use crate::node::inspection::InspectedState;
@@ -75,6 +77,7 @@ pub(super) struct AttachedObserver<'a> {
     pub(super) log: LogQueue,
     /// It is here, so that runs without one need no second check at each event.
     pub(super) reactor: Option<Box<Reactor>>,
+    pub(super) driver: Option<SharedDriver>,
 }
 
 impl AttachedObserver<'_> {
@@ -88,6 +91,9 @@ impl AttachedObserver<'_> {
         self.observer.see(now, &event);
         if let Some(reactor) = &mut self.reactor {
             reactor.see(now, &event);
+        }
+        if let Some(driver) = &self.driver {
+            lock(driver).see(now, &event);
         }
     }
 

@@ -7,6 +7,7 @@ use super::Sim;
 use super::fault::TransitionKind::{Begin, End};
 use super::fault::{Fault, FaultTransition, insert_transition};
 use super::observer::AttachedObserver;
+use crate::base::thread_pool::lock;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
@@ -14,8 +15,10 @@ use crate::workload::EventCollector;
 pub(crate) mod cues;
 pub(crate) mod reactor;
 pub(crate) mod rules;
+pub(crate) mod steering;
 
 use reactor::Reactor;
+use steering::SharedDriver;
 
 /// The faults that a scenario must list to repeat a run, and what is known about each.
 #[derive(Clone, Debug)]
@@ -53,23 +56,56 @@ pub fn with_reactor<N: Node, W>(mut sim: Sim<'_, N, W>, reactor: Option<Reactor>
     sim
 }
 
+/// Returns the cluster with a driver, if there is one. It takes the place of a reactor.
+pub fn with_driver<N: Node, W>(mut sim: Sim<'_, N, W>, driver: Option<SharedDriver>) -> Sim<'_, N, W> {
+    if driver.is_some() {
+        sim.observer.get_or_insert_with(AttachedObserver::default).driver = driver;
+        sim.bounds.reacts = true;
+    }
+    sim
+}
+
+impl AttachedObserver<'_> {
+    #[inline(never)]
+    fn next_reaction(&self) -> Time {
+        match (&self.driver, &self.reactor) {
+            (Some(driver), _) => lock(driver).due(),
+            (None, Some(reactor)) => reactor.due(),
+            (None, None) => Time::MAX,
+        }
+    }
+
+    fn react(&mut self, at: Time, schedule: &mut super::faults::FaultSchedule) {
+        if let Some(driver) = &self.driver {
+            if let Some(fault) = lock(driver).act(at) {
+                schedule.add_reaction(fault);
+            }
+        } else if let Some(reactor) = &mut self.reactor {
+            reactor.act(at, schedule);
+        }
+    }
+}
+
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Returns the time until which a driver holds back the requests of client programs.
+    pub(super) fn driver_holds_requests_until(&self) -> Time {
+        let driver = self.observer.as_ref().and_then(|observer| observer.driver.as_ref());
+        driver.map_or(Time::ZERO, |driver| lock(driver).requests_wait_until())
+    }
+
     /// Returns when the reactor next wants to act, or [`Time::MAX`].
     #[inline(always)]
     pub(super) fn next_reaction(&self) -> Time {
         if !self.bounds.reacts {
             return Time::MAX;
         }
-        self.observer
-            .as_ref()
-            .and_then(|observer| observer.reactor.as_ref())
-            .map_or(Time::MAX, |reactor| reactor.due())
+        self.observer.as_ref().map_or(Time::MAX, AttachedObserver::next_reaction)
     }
 
     /// Lets the reactor schedule what it wants for `at`, before the clock gets there.
     pub(super) fn react(&mut self, at: Time) {
-        if let Some(reactor) = self.observer.as_mut().and_then(|observer| observer.reactor.as_mut()) {
-            reactor.act(at, &mut self.faults);
+        if let Some(observer) = &mut self.observer {
+            observer.react(at, &mut self.faults);
         }
         self.update_next_check();
     }

@@ -60,6 +60,7 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
         servers.stage == Stage::Running
             || servers.run.first_violation().is_some()
             || cancellation.check().is_some()
+            || servers.run.check_abandonment().is_some()
     });
     let setup = lock(servers).end_boot(sim.now().since(Time::ZERO), setup);
     (setup, cancellation.check().or(problem))

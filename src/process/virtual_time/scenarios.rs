@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, check_fault_needs};
+use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, Steering, check_fault_needs};
 
 use super::resolve::{check_references, resolve};
 use super::single_run::{Extras, RunResult, SingleRun};
@@ -118,6 +118,11 @@ impl Protocol for ExternalProtocol {
     ) -> Summary {
         self.run_within_file_limit(scenario, reseed, observer, Extras { log: Some(log), ..Extras::default() })
             .summary
+    }
+
+    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
+        let extras = Extras { steering: Some(steering), ..Extras::default() };
+        self.run_within_file_limit(scenario, None, Some(observer), extras).summary
     }
 
     fn announce_comparison(&self, scenario: &Scenario) {
@@ -241,7 +246,10 @@ impl ExternalProtocol {
         let limit = open_file_limit::raise_to_hard_limit() - rumormill_linux::system::count_spare_files();
         // A scenario is observed a second time to compare the runs. Two forks would agree even if the startup of their template is not
         // deterministic, so the second run starts its processes anew.
-        let is_compared = observer.is_some() && !lock(&pool.observed_scenarios).insert(stable_hash(scenario));
+        // The runs of a search are not compared, and there may be millions of them.
+        let is_compared = observer.is_some()
+            && extras.steering.is_none()
+            && !lock(&pool.observed_scenarios).insert(stable_hash(scenario));
         let (spawn_mode, available_files) = match is_compared {
             _ if run_files > limit => (SpawnMode::None, limit),
             false if template_files + run_files <= limit => (SpawnMode::Fork, limit - template_files),

@@ -7,9 +7,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, WithoutLogs,
-    add_warnings, aimed_hits, check_simulation, excuse_refusals, list_faults, run_with_guard,
-    set_disk_counters, stop_evidence, with_next_observer, with_reactor,
+    Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, Steering,
+    WithoutLogs, add_warnings, aimed_hits, check_simulation, excuse_refusals, list_faults, run_with_guard,
+    set_disk_counters, stop_evidence, with_driver, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -59,6 +59,7 @@ pub(super) struct Extras<'a> {
     /// The time in which injection points are recorded.
     pub(super) injection_window: Option<&'a Range<Time>>,
     pub(super) log: Option<&'a Arc<dyn LogSink>>,
+    pub(super) steering: Option<&'a Steering>,
 }
 
 /// The inputs of a run.
@@ -127,6 +128,7 @@ impl Guard {
             .or_else(|| self.storm_limit.check(sim, sent_bytes))
             .or_else(|| self.state.lock().find_reason_to_stop(sim.now()))
             .or_else(|| inspected_run::find_end(&self.state, sim.now()))
+            .or_else(|| self.state.lock().run().check_abandonment())
     }
 }
 
@@ -191,12 +193,17 @@ impl SingleRun<'_> {
             setup.faults = setup.faults.into_iter().map(|fault| fault.map_nodes(|node| node)).collect();
         }
         let scope = system.file().map(|deployment| deployment.to_scope(&setup.members));
-        let reactor = Reactor::new(self.scenario.nemesis.as_ref(), &setup, scope);
+        let steering = self.extras.steering.cloned().unwrap_or_default();
+        let mut reactor = Reactor::new(self.scenario.nemesis.as_ref(), &setup, scope);
+        if let Some((reactor, count)) = reactor.as_mut().zip(steering.max_restarts) {
+            reactor.limit_restarts(count);
+        }
 
         let launcher = pool.launcher(&setup.members);
         let mut run = RunState::new(system, judge, &setup, self.spawn_mode, self.extras.log.cloned());
         run.inspection = pool.replace_inspection(None);
-        if reactor.is_some() {
+        run.is_abandoned = steering.is_abandoned;
+        if reactor.is_some() || steering.driver.is_some() {
             run.expect_delays();
         }
         if let Some(error) = preparation_error.flatten() {
@@ -234,7 +241,9 @@ impl SingleRun<'_> {
         let mut traffic = scenario
             .measures_bytes()
             .then(|| Traffic::new(scenario.nodes, setup.network.regions.clone(), None));
-        let mut fault_feed = reactor.is_some().then_some(FaultFeed { state: &state, planned_count });
+        let driver = self.extras.steering.and_then(|steering| steering.driver.clone());
+        let mut fault_feed =
+            (reactor.is_some() || driver.is_some()).then_some(FaultFeed { state: &state, planned_count });
         let mut inspection_feed = state.lock().run().inspection.is_some().then_some(InspectionFeed(&state));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         let mut observers = MultiObserver(vec![&mut recorder]);
@@ -244,8 +253,8 @@ impl SingleRun<'_> {
         observers.0.extend(as_observer(&mut copy_counter));
         observers.0.extend(reborrow(&mut observer));
 
-        let mut sim =
-            with_reactor(Sim::new(setup, ()), reactor).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
+        let mut sim = with_driver(with_reactor(Sim::new(setup, ()), reactor), driver)
+            .with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
         if let Some(window) = self.extras.injection_window {
             sim = sim.record_points_in(window.clone());
         }

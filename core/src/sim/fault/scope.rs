@@ -90,13 +90,21 @@ impl FaultScope {
         self.links.iter().any(|links| !matches!(links, LinkSet::ToClients(_)))
     }
 
+    /// Returns the partition between a node and all peers from which it may be cut off.
+    pub fn to_isolation(&self, node: NodeId) -> FaultKind {
+        FaultKind::Partition(Partition::Groups(vec![
+            Group::Nodes(to_set(&[node])),
+            Group::Nodes(self.peers_of(node)),
+        ]))
+    }
+
     /// Returns whether a node may be cut off from the clients.
-    pub(crate) fn has_client_link(&self, node: NodeId) -> bool {
+    pub fn has_client_link(&self, node: NodeId) -> bool {
         self.links.iter().any(|links| matches!(links, LinkSet::ToClients(nodes) if nodes.contains(&node)))
     }
 
     /// Returns the connections of a node that may have faults, if any may.
-    pub(crate) fn connections_of(&self, node: NodeId) -> Option<TcpFault> {
+    pub fn connections_of(&self, node: NodeId) -> Option<TcpFault> {
         let all = TcpFault::new(to_set(&[node]));
         if self.has_all_connections {
             return Some(all);

@@ -83,7 +83,8 @@ impl Stop {
     /// The time that a server has to exit unless a scenario sets it, as with `docker stop`.
     pub const DEFAULT_GRACE: Span = Span::from_secs(10);
 
-    pub(crate) fn new(nodes: NodeSet) -> Stop {
+    /// Returns the stop of these nodes with the default time of grace.
+    pub fn new(nodes: NodeSet) -> Stop {
         Stop { nodes, grace: Stop::DEFAULT_GRACE }
     }
 }

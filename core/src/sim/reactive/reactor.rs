@@ -7,6 +7,7 @@
 
 use super::cues::{Cue, CueFinder, CueKind};
 use super::rules::{Effect, Rule, draw_around, draw_share};
+use super::steering::count_restarts;
 use crate::base::hash::IndexSet;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
@@ -42,6 +43,7 @@ pub struct Reactor {
     /// Whether clients write, so that they can show a recovery.
     has_writes: bool,
     faults_left: u32,
+    restarts_left: u32,
     /// Whether the bursts of this run are chains.
     has_chains: bool,
     /// The kinds of cues so far. A chain waits only for these.
@@ -135,7 +137,13 @@ impl Reactor {
             end: Time::from_nanos(storm_end.as_nanos() - calm),
             has_writes,
             faults_left: MAX_FAULTS,
+            restarts_left: u32::MAX,
         })
+    }
+
+    /// Lets the reactor take no more nodes down once it has restarted this many.
+    pub fn limit_restarts(&mut self, count: u32) {
+        self.restarts_left = count;
     }
 
     /// Returns when [`act`](Reactor::act) is due, or [`Time::MAX`]. That is later than the last event.
@@ -189,6 +197,13 @@ impl Reactor {
     /// Does what is due.
     pub(super) fn act(&mut self, now: Time, schedule: &mut FaultSchedule) {
         let Stage::Burst(burst) = &mut self.stage else {
+            if self.restarts_left == 0 {
+                self.effects.retain(|effect| !effect.is_outage());
+            }
+            if self.effects.is_empty() {
+                self.stage = Stage::Waiting(Time::MAX);
+                return;
+            }
             self.stage =
                 Stage::Burst(if self.has_chains { self.draw_chain(now) } else { self.draw_storm(now) });
             return;
@@ -206,6 +221,11 @@ impl Reactor {
             else {
                 continue;
             };
+            if self.restarts_left == 0 && rule.is_outage() {
+                continue;
+            }
+            self.restarts_left = self.restarts_left.saturating_sub(count_restarts(&fault));
+
             let limit = if burst.turn.is_some() { self.end } else { burst.end };
             let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
             // The hosts of programs learn the end of these faults when they begin, so no later fault may end them.
