@@ -6,6 +6,7 @@
 
 mod calibration;
 pub(crate) mod difference;
+mod failovers;
 pub(crate) mod findings;
 pub(crate) mod hunt;
 pub(crate) mod hunt_result;
@@ -19,6 +20,8 @@ pub(crate) mod runner;
 pub(crate) mod saved_requests;
 pub(crate) mod seeds;
 pub(crate) mod settings;
+pub(crate) mod step_coverage;
+mod steps;
 pub(crate) mod stored_hunt;
 pub(crate) mod subject;
 pub(crate) mod tally;

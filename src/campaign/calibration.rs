@@ -4,20 +4,19 @@ use rumormill_core::internal::FaultScope;
 
 use super::hunt::{Hunt, MeasuredRun};
 use super::hunt_result::Calibrated;
-use super::pace::{Pace, RequestLog, Stress, to_time_limit};
-use super::plan::Plan;
+use super::pace::{Pace, RequestLog};
+use super::plan::{Measurements, Plan};
 use super::progress::StatusLine;
-use super::settings::{LatencyShape, Settings};
+use super::settings::Settings;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
 use crate::failure::Failure;
-use crate::registry::command;
 use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, FaultKind, Group, NemesisKind, Partition};
+use crate::sim::fault::{Fault, FaultKind, NemesisKind};
 use crate::workload::Verdict;
 
-/// Seconds of requests without faults: in the first run, and before and after the outage in the second.
+/// Seconds of requests without faults: in the first run, and before most outages.
 const CALM_SECONDS: u64 = 3;
 
 const OUTAGE_START: Time = Time::from_nanos(CALM_SECONDS * 1_000_000_000);
@@ -25,29 +24,34 @@ const OUTAGE_START: Time = Time::from_nanos(CALM_SECONDS * 1_000_000_000);
 /// Maximum number of servers that are taken away in turn, as long as the clients of the others notice nothing.
 const MAX_TRIED_SERVERS: usize = 4;
 
-/// Maximum number of requests in each of these runs.
-const TRIAL_REQUESTS: f64 = 250.0;
+/// Maximum number of requests in a run with an outage.
+const TRIAL_REQUESTS: f64 = 130.0;
 
-/// Seconds of the outage. The second one is tried if there is no failover in the first, although the node has peers.
-const OUTAGE_SECONDS: [u64; 2] = [12, 72];
+/// Requests per second without faults. The second rate is tried if too few succeed for a verdict.
+const CALM_RATES: [f64; 2] = [10.0, 20.0];
 
-/// Seconds of the outage of a node without peers.
-const SHORT_OUTAGE_SECONDS: [u64; 1] = [1];
+/// The seconds of requests before, during and after an outage.
+#[derive(Clone, Copy)]
+struct OutageSeconds {
+    before: u64,
+    during: u64,
+    after: u64,
+}
+
+/// The outages of a node with peers. The second one is tried if there is no failover in the first.
+const OUTAGES_WITH_PEERS: [OutageSeconds; 2] = [
+    OutageSeconds { before: CALM_SECONDS, during: 12, after: 3 },
+    OutageSeconds { before: CALM_SECONDS, during: 72, after: 6 },
+];
+
+/// The outages of a node without peers. The second one is tried if no request succeeds after the first.
+const OUTAGES_WITHOUT_PEERS: [OutageSeconds; 2] = [
+    OutageSeconds { before: 1, during: 1, after: 2 },
+    OutageSeconds { before: CALM_SECONDS, during: 1, after: 6 },
+];
 
 /// From this unit on, a run has room for so few rounds that most would have no failover. Then every other one begins with one.
 const SLOW_UNIT: Span = Span::from_secs(10);
-
-/// The bounds of the number of requests that are sent almost at once. So they overlap in most runs, whatever their rate.
-const BATCH_SIZES: [u32; 2] = [1, 8];
-
-/// The least and the greatest number of keys of transactions in a stress run. A cycle needs two, and is rare among many.
-const KEY_COUNTS: [u32; 2] = [2, 4];
-
-/// The bounds of their maximum length. Long ones overlap more.
-const TXN_LENGTHS: [u32; 2] = [4, 10];
-
-/// The bounds of the writes of a key. With few, many are inserts, which conflict in other ways than updates.
-const WRITES_PER_KEY: [u32; 2] = [2, 8];
 
 /// What the outage of one node has shown.
 #[derive(Default)]
@@ -91,16 +95,21 @@ pub(super) fn calibrate(
         Calibration { hunt, settings, scenario, count_run, status: StatusLine::new(hunt.batch.progress) };
 
     calibration.status.show("running without faults");
-    let Some((run, calm)) = calibration.run_trial(Span::from_secs(CALM_SECONDS), None)? else {
-        return Ok(None);
-    };
+    let run_calm = |rate| calibration.run_trial(Span::from_secs(CALM_SECONDS), rate, None);
+    let mut trial = run_calm(CALM_RATES[0])?;
+    if trial.as_ref().is_some_and(|(run, _)| run.is_too_small) && hunt.settings.load.rate.is_none() {
+        trial = run_calm(CALM_RATES[1])?;
+    }
+    let Some((run, calm)) = trial else { return Ok(None) };
     if run.outcome.verdict != Verdict::Pass {
         count_run(run);
         return Ok(None);
     }
 
-    let Some(slowest) = calibration.find_slowest_outage(run.busiest)? else { return Ok(None) };
-    calibration.to_plan(&calm, slowest).map(Some)
+    let Some(SlowestOutage { pace, opening }) = calibration.find_slowest_outage(run.busiest)? else {
+        return Ok(None);
+    };
+    Plan::new(hunt, &calibration.settings, Measurements { calm, pace, opening }).map(Some)
 }
 
 impl Calibration<'_> {
@@ -136,14 +145,16 @@ impl Calibration<'_> {
             Some(file) => file.nodes_of(file.role_of(node), &file.members()).len() > 1,
             None => self.scenario.nodes > 1,
         };
-        let start = OUTAGE_START + self.scenario.warmup;
         let mut trial = OutageTrial::default();
-        for &seconds in if has_peers { &OUTAGE_SECONDS[..] } else { &SHORT_OUTAGE_SECONDS } {
-            let period = start..start + Span::from_secs(seconds);
-            let outage = Fault { at: start, lasts: Some(Span::from_secs(seconds)), fault: fault.clone() };
-            let Some((run, log)) =
-                self.run_trial(Span::from_secs(seconds + 3 * CALM_SECONDS), Some(outage))?
-            else {
+        for OutageSeconds { before, during, after } in
+            if has_peers { OUTAGES_WITH_PEERS } else { OUTAGES_WITHOUT_PEERS }
+        {
+            let start = Time::ZERO + self.scenario.warmup + Span::from_secs(before);
+            let period = start..start + Span::from_secs(during);
+            let outage = Fault { at: start, lasts: Some(Span::from_secs(during)), fault: fault.clone() };
+            let time_limit = Span::from_secs(before + during + after);
+            let rate = (TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(CALM_RATES[0]);
+            let Some((run, log)) = self.run_trial(time_limit, rate, Some(outage))? else {
                 return Ok(None);
             };
 
@@ -155,7 +166,9 @@ impl Calibration<'_> {
                 (self.count_run)(run);
                 break;
             }
-            if run.reach.requests == 0 || trial.pace.failover_ns.is_some() {
+            let is_measured =
+                trial.pace.failover_ns.is_some() || (!has_peers && trial.pace.restart_ns.is_some());
+            if run.reach.requests == 0 || is_measured {
                 break;
             }
         }
@@ -166,12 +179,13 @@ impl Calibration<'_> {
     fn run_trial(
         &self,
         time_limit: Span,
+        rate: f64,
         fault: Option<Fault>,
     ) -> Result<Option<(MeasuredRun, RequestLog)>, Failure> {
         let mut settings = self.settings.clone();
         settings.faults.kinds.clear();
         settings.load.time_limit = Some(time_limit);
-        settings.load.rate.get_or_insert((TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(20.0));
+        settings.load.rate.get_or_insert(rate);
         if let Some(file) = &mut settings.scenario_file {
             file.remove_key("operations");
             file.remove_key("faults");
@@ -187,81 +201,6 @@ impl Calibration<'_> {
         let subject = self.hunt.subject;
         self.hunt.interrupt.run_interruptible(move || MeasuredRun::of_trial(subject, &scenario))?.transpose()
     }
-
-    /// Fills the open settings from the measurements.
-    fn to_plan(
-        &self,
-        calm: &RequestLog,
-        SlowestOutage { pace, opening }: SlowestOutage,
-    ) -> Result<(Plan, Calibrated), Failure> {
-        let mut settings = self.settings.clone();
-        let unit = *settings.faults.interval.get_or_insert(pace.to_unit());
-        let limit_of_file = settings.nodes.system_file().and_then(|file| file.time_limit).unwrap_or_default();
-        let time_limit = *settings.load.time_limit.get_or_insert(to_time_limit(unit).max(limit_of_file));
-        let rate = *settings.load.rate.get_or_insert(calm.measure_cost().to_rate(time_limit.as_secs_f64()));
-        settings
-            .faults
-            .delay
-            .get_or_insert(Span::from_nanos((unit.as_nanos() / 2).min(time_limit.as_nanos() / 8)));
-        settings.load.batch = Some(BATCH_SIZES);
-
-        let usual = (self.hunt.load)(&settings)?;
-        let capacity = self.count_stress_clients(&usual).map(|count| calm.measure_capacity(count));
-        let stress = capacity.and_then(|capacity| Stress::new(capacity, time_limit.as_secs_f64(), rate));
-
-        let mut plan = Plan::new(usual);
-        plan.add_clock_runs();
-        if self.settings.faults.delay.is_none() && Time::ZERO + time_limit > OUTAGE_START {
-            // Faults end with the load, and a written one that would outlast it gets a warning.
-            let room = (Time::ZERO + time_limit).since(OUTAGE_START);
-            plan.opening = opening.map(|fault| Fault { lasts: fault.lasts.min(Some(room)), ..fault });
-        }
-        if let Some(load) = stress {
-            plan.stress = Some(self.to_stress_scenario(settings, load)?);
-        }
-        Ok((
-            plan,
-            Calibrated { pace, unit_ns: unit.as_nanos(), time_limit_ns: time_limit.as_nanos(), rate, stress },
-        ))
-    }
-
-    /// Returns the least number of clients in a stress run. `None` if the user has chosen the load, or no requests of programs can overlap.
-    fn count_stress_clients(&self, usual: &Scenario) -> Option<u32> {
-        let Settings { load, replaced_keys, scenario_file, nodes, workload, .. } = &self.settings;
-        let is_load_open = load.time_limit.is_none()
-            && load.rate.is_none()
-            && load.availability.is_none()
-            && replaced_keys.is_empty()
-            && scenario_file.is_none();
-        // An upgrade is part of every run, and takes its time.
-        let has_upgrade = !usual.faults.is_empty();
-        if !is_load_open || !nodes.has_client_programs() || has_upgrade || workload == command::NAME {
-            return None;
-        }
-        let drawn = usual.load_ranges.and_then(|ranges| ranges.concurrency).map(to_upper_half);
-        drawn.map(|[least, _]| least).or(usual.concurrency).filter(|count| *count > 1)
-    }
-
-    fn to_stress_scenario(&self, mut settings: Settings, load: Stress) -> Result<Scenario, Failure> {
-        settings.load.time_limit = Some(Span::from_nanos(load.time_limit_ns));
-        settings.load.rate = Some(load.rate);
-        settings.network.latency_shape.get_or_insert(LatencyShape::Exponential);
-        // The nemesis implies the ranges of the load, so it is loaded, too. For that its delay must fit into the time limit.
-        settings.faults.delay = Some(Span::ZERO);
-
-        let mut scenario = Scenario { nemesis: None, ..(self.hunt.load)(&settings)? };
-        if let Some(ranges) = &mut scenario.load_ranges {
-            ranges.concurrency = ranges.concurrency.map(to_upper_half);
-            ranges.key_count = ranges.key_count.and(Some(KEY_COUNTS));
-            ranges.max_txn_length = ranges.max_txn_length.and(Some(TXN_LENGTHS));
-            ranges.max_writes_per_key = ranges.max_writes_per_key.and(Some(WRITES_PER_KEY));
-        }
-        Ok(scenario)
-    }
-}
-
-fn to_upper_half([least, greatest]: [u32; 2]) -> [u32; 2] {
-    [least.max(greatest / 2), greatest]
 }
 
 /// Returns the outage with which every other run begins, if the failover after it is slow.
@@ -300,7 +239,7 @@ fn choose_outage(scope: &FaultScope, node: NodeId, kinds: &[NemesisKind]) -> Opt
     } else if has(&[NemesisKind::Pause, NemesisKind::Suspend]) {
         Some(FaultKind::Pause(nodes))
     } else if has(&[NemesisKind::Partition]) && !peers.is_empty() {
-        Some(FaultKind::Partition(Partition::Groups(vec![Group::Nodes(nodes), Group::Nodes(peers)])))
+        Some(scope.to_isolation(node))
     } else {
         None
     }

@@ -5,6 +5,7 @@
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Mutex;
+use std::time::Instant;
 
 use super::calibration::calibrate;
 use super::findings::budget::Budget;
@@ -25,11 +26,14 @@ use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::describe_progress;
 use crate::scenario::Scenario;
+use crate::sim::fault::NemesisKind;
 use crate::sweep::manifest::format_seeds;
 
+mod deadline;
 mod journal;
 mod measured_run;
 
+pub(crate) use deadline::with_grace;
 use journal::Journal;
 pub(super) use measured_run::MeasuredRun;
 
@@ -39,6 +43,8 @@ pub(crate) struct Hunt<'a> {
     /// The protocols with which the shrinker checks that a scenario can be passed.
     pub(crate) built_in: &'a Protocols,
     pub(crate) settings: Settings,
+    /// The kinds of faults and the strategies that the user has named. The settings also have the defaults.
+    pub(crate) named_kinds: Vec<NemesisKind>,
     /// Returns the checked scenario of some settings, with the keys that the user replaces.
     pub(crate) load: &'a (dyn Fn(&Settings) -> Result<Scenario, Failure> + Sync),
     /// The seeds. Their time includes the calibration.
@@ -59,6 +65,8 @@ pub(crate) struct EndedHunt {
     pub(crate) first_failure: Option<Drawable>,
     /// The seeds that were run.
     pub(crate) seeds: Range<u64>,
+    /// When the first of them had ended. No deadline stops the calibration or that run.
+    pub(crate) first_result_at: Option<Instant>,
     /// Remarks for the user, such as why a failure could not be shrunk.
     pub(crate) notes: Vec<String>,
     /// An error if a file could not be written.
@@ -89,7 +97,8 @@ impl Hunt<'_> {
             let mut batch = self.batch.clone();
             batch.stop.duration =
                 batch.stop.duration.map(|duration| duration.saturating_sub(now() - started_at));
-            seeds = self.run_seeds(&plan, &batch, &journal)?;
+            let deadline = self.batch.stop.duration.map(|duration| started_at + with_grace(duration));
+            seeds = self.run_seeds(&plan, &batch, deadline, &journal)?;
         }
 
         let mut ended = self.finish(&mut lock(&journal), seeds);
@@ -104,28 +113,42 @@ impl Hunt<'_> {
         &self,
         plan: &Plan,
         batch: &Batch<'_>,
+        deadline: Option<Instant>,
         journal: &Mutex<Journal<'_>>,
     ) -> Result<Range<u64>, Failure> {
         let run_seed = |seed| {
-            let run = MeasuredRun::of_seed(self.subject, plan, seed);
+            let deadline = if seed == batch.runs.start { None } else { deadline };
+            let run = MeasuredRun::of_seed(self.subject, plan, seed, deadline);
             // Runs are counted in the order of their seeds, so a slow one would delay the file.
-            if run.failure.is_some() && !has_cancelled() {
-                lock(journal).save(&run);
+            if let Some(run) = &run
+                && run.failure.is_some()
+                && !has_cancelled()
+            {
+                lock(journal).save(run);
             }
             Ok(run)
         };
-        let count_run = |run| {
+        let mut seeds = batch.runs.start..batch.runs.start;
+        let mut has_gap = false;
+        let count_run = |run: Option<MeasuredRun>| {
             let mut journal = lock(journal);
-            journal.count(run);
+            match run {
+                Some(run) if !has_gap => {
+                    seeds.end += 1;
+                    journal.first_result_at.get_or_insert_with(now);
+                    journal.count(run);
+                }
+                Some(_) | None => has_gap = true,
+            }
             Ok(describe_progress(&journal.result.reached))
         };
-        let (end, count) = batch.run_with_remarks(run_seed, |run| run.failure.is_some(), count_run)?;
+        let is_failure = |run: &Option<MeasuredRun>| run.as_ref().is_some_and(|run| run.failure.is_some());
+        let (end, _) = batch.run_with_remarks(run_seed, is_failure, count_run)?;
 
-        let seeds = batch.runs.start..batch.runs.start + count;
         let mut journal = lock(journal);
         journal.result.seeds.push(format_seeds(&seeds));
         // What later seeds have found depends on the number of threads, and the result of `--fail-fast` must not.
-        if end != BatchEnd::Stopped(StopReason::FailFast) {
+        if has_gap || end != BatchEnd::Stopped(StopReason::FailFast) {
             journal.count_remaining();
         }
         Ok(seeds)
@@ -154,6 +177,13 @@ impl Hunt<'_> {
         }
         let first_failure =
             result.failures.first().and_then(|first| examined.drawables.swap_remove(first.file.as_ref()?));
-        EndedHunt { result, first_failure, seeds, notes: examined.notes, status }
+        EndedHunt {
+            result,
+            first_failure,
+            seeds,
+            first_result_at: journal.first_result_at,
+            notes: examined.notes,
+            status,
+        }
     }
 }

@@ -56,8 +56,11 @@ pub(crate) struct Calibrated {
     pub(crate) pace: Pace,
     /// `--nemesis-interval`.
     pub(crate) unit_ns: u64,
-    /// `--time-limit`.
+    /// `--time-limit` of a run of medium size.
     pub(crate) time_limit_ns: u64,
+    /// That of a short run and of a long one. `None` in hunts that were stored without them.
+    #[serde(default)]
+    pub(crate) time_limits_ns: Option<[u64; 2]>,
     /// `--rate`.
     pub(crate) rate: f64,
     /// `None` if there are no stress runs.
@@ -114,6 +117,11 @@ impl Finding {
         self.explains_run(&other.identity, &other.faults)
     }
 
+    /// Returns whether a report that has this finding needs no entry for the other one.
+    fn stands_for(&self, other: &Finding) -> bool {
+        self.kind == other.kind && self.explains(other) && (self.is_minimal || !other.is_minimal)
+    }
+
     pub(crate) fn explains_run(&self, identity: &str, faults: &BTreeSet<FaultGroup>) -> bool {
         self.identity == identity && self.faults.iter().all(|group| group.is_covered_by(faults))
     }
@@ -157,17 +165,17 @@ impl HuntResult {
         serde_json::to_string_pretty(&json).expect("a result can be written as JSON") + "\n"
     }
 
-    /// Adds a failure, or its runs to an equal one.
-    pub(crate) fn add_failure(&mut self, finding: Finding) {
-        match self.failures.iter_mut().find(|known| {
-            known.kind == finding.kind && known.identity == finding.identity && known.faults == finding.faults
-        }) {
-            Some(known) if finding.is_minimal && !known.is_minimal => {
-                *known = Finding { runs: known.runs + finding.runs, ..finding }
-            }
-            Some(known) => known.runs += finding.runs,
-            None => self.failures.push(finding),
+    /// Adds a failure. Of two with the same problem only one stays, if they have the same faults or one needs only a part of the other's.
+    pub(crate) fn add_failure(&mut self, mut finding: Finding) {
+        if let Some(known) = self.failures.iter_mut().find(|known| known.stands_for(&finding)) {
+            known.runs += finding.runs;
+            return;
         }
+        let place =
+            self.failures.iter().position(|known| finding.stands_for(known)).unwrap_or(self.failures.len());
+        let replaced = self.failures.extract_if(.., |known| finding.stands_for(known));
+        finding.runs += replaced.map(|known| known.runs).sum::<u64>();
+        self.failures.insert(place, finding);
     }
 
     /// Adds the result of another shard.

@@ -13,17 +13,11 @@ use crate::sim::{Observer, TraceEvent};
 /// The least unit of time. Systems that recover at once still have timeouts and retries.
 const MIN_UNIT: Span = Span::from_secs(1);
 
-/// Number of requests in a run. More are harder to shrink.
-const REQUESTS_PER_RUN: RangeInclusive<f64> = 150.0..=600.0;
-
 /// About how many events cost as much time as the starts and restarts of a run.
 const EVENTS_OF_STARTS: f64 = 6_000.0;
 
 /// The least number of requests per second. With fewer, a recovery is noticed late.
 const MIN_RATE: f64 = 2.0;
-
-/// A stress run has this many times the requests of another run. It has no restarts, so it then costs about as much.
-const STRESS_FACTOR: f64 = 3.0;
 
 /// A response is late if it takes this much longer than twice the slowest one in `WARM_PERIOD`.
 const LATENESS: Span = Span::from_millis(100);
@@ -63,12 +57,15 @@ pub(crate) struct Cost {
 }
 
 impl Cost {
-    /// Returns the requests per second for a run of this many seconds. They then cost about as much as the rest of the run.
-    pub(crate) fn to_rate(self, time_limit: f64) -> f64 {
+    /// Returns the requests per second for a run of this many seconds. Within the bounds of their number, they cost as much as the rest of the run.
+    pub(crate) fn to_rate(self, time_limit: f64, counts: RangeInclusive<f64>) -> f64 {
         let count = (EVENTS_OF_STARTS + self.per_idle_second * time_limit) / self.per_request.max(1.0);
-        (count.clamp(*REQUESTS_PER_RUN.start(), *REQUESTS_PER_RUN.end()) / time_limit.max(1.0))
-            .round()
-            .max(MIN_RATE)
+        (count.clamp(*counts.start(), *counts.end()) / time_limit.max(1.0)).round().max(MIN_RATE)
+    }
+
+    /// Returns for how long the nodes can idle until that has cost as much as the starts of a run.
+    pub(crate) fn to_affordable_time(self) -> Span {
+        Span::from_secs((EVENTS_OF_STARTS / self.per_idle_second.max(1.0)) as u64)
     }
 }
 
@@ -80,14 +77,10 @@ pub(crate) struct Stress {
 }
 
 impl Stress {
-    /// Returns the load for clients that can send `capacity` requests per second. `time_limit` and `rate` are those of the other runs.
-    ///
-    /// Returns `None` if those already keep the clients busy half of the time.
-    pub(crate) fn new(capacity: f64, time_limit: f64, rate: f64) -> Option<Stress> {
-        let count = STRESS_FACTOR * time_limit * rate;
-        let high_rate = capacity.min(count).ceil();
-        let seconds = (count / high_rate).ceil().min(time_limit);
-        (high_rate > 2.0 * rate).then_some(Stress { time_limit_ns: (seconds * 1e9) as u64, rate: high_rate })
+    /// Returns the load of `count` requests, or of as many as fit into the time limit, for clients that can send `capacity` per second.
+    pub(crate) fn new(capacity: f64, time_limit: f64, count: f64) -> Stress {
+        let rate = capacity.min(count).ceil();
+        Stress { time_limit_ns: ((count / rate).ceil().min(time_limit) * 1e9) as u64, rate }
     }
 }
 
@@ -117,9 +110,16 @@ pub(crate) struct RequestLog {
     /// While no request is open, and while any is.
     idle: Activity,
     busy: Activity,
+    pub(crate) has_syncs: bool,
+    /// The senders and receivers of its messages.
+    pub(crate) links: IndexSet<(NodeId, NodeId)>,
 }
 
 impl RequestLog {
+    pub(crate) fn has_requests(&self) -> bool {
+        !self.requests.is_empty()
+    }
+
     pub(crate) fn measure_cost(&self) -> Cost {
         let per_idle_second = self.idle.events / self.idle.seconds.max(1.0);
         let of_requests = self.busy.events - per_idle_second * self.busy.seconds;
@@ -211,6 +211,8 @@ impl Observer for RequestLog {
             {
                 self.requests.entry(operation).and_modify(|request| request.served = Some(now));
             }
+            TraceEvent::Deliver(envelope, _) => _ = self.links.insert((envelope.src, envelope.dst)),
+            TraceEvent::Sync { .. } => self.has_syncs = true,
             _ => {}
         }
     }
@@ -252,7 +254,8 @@ mod tests {
 
     #[test]
     fn costly_requests_are_fewer_unless_idling_costs_as_much() {
-        let rate = |per_request, per_idle_second| Cost { per_request, per_idle_second }.to_rate(10.0);
+        let rate =
+            |per_request, per_idle_second| Cost { per_request, per_idle_second }.to_rate(10.0, 150.0..=600.0);
         assert_eq!(
             [rate(5.0, 0.0), rate(20.0, 0.0), rate(80.0, 0.0), rate(80.0, 2_600.0)],
             [60.0, 30.0, 15.0, 40.0]
@@ -260,11 +263,11 @@ mod tests {
     }
 
     #[test]
-    fn a_stress_run_has_three_times_the_requests_if_the_clients_can_send_them() {
-        let loads = [f64::INFINITY, 100.0, 50.0, 40.0].map(|capacity| Stress::new(capacity, 10.0, 20.0));
+    fn a_stress_run_is_as_short_as_its_clients_allow() {
+        let loads = [f64::INFINITY, 100.0, 50.0].map(|capacity| Stress::new(capacity, 10.0, 600.0));
         assert_eq!(
-            loads.map(|load| load.map(|load| (load.time_limit_ns / 1_000_000_000, load.rate))),
-            [Some((1, 600.0)), Some((6, 100.0)), Some((10, 50.0)), None]
+            loads.map(|load| (load.time_limit_ns / 1_000_000_000, load.rate)),
+            [(1, 600.0), (6, 100.0), (10, 50.0)]
         );
     }
 

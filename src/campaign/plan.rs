@@ -1,132 +1,183 @@
-//! Turns a seed into a scenario. A plan runs nothing, so a seed is the same run on every machine.
+//! Turns a seed of a hunt into a run. The plan knows no real time and no other seed's result, so a seed is the same run on every machine.
 //!
-//! The plan chooses the scenario of a seed. That scenario's nemesis then draws the faults, as for a scenario that is read from a file.
+//! The [`rotation`] gives a seed its strategy and its size, and [`scenarios`] has the scenario of each size. The cost of a run is counted in
+//! requests and in starts of programs. Unlike CPU time and system calls, these do not depend on the machine.
 
+use std::sync::{Arc, Mutex};
+
+use rumormill_core::internal::{FaultScope, SharedDriver};
+
+use super::failovers::{FailoverDriver, FailoverSettings};
+use super::settings::NodeKind;
+use super::steps::{StepDriver, StepSettings};
 use crate::base::hash::stable_hash;
+use crate::base::time::Time;
+use crate::run::Protocol;
 use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, NemesisKind};
+use crate::sim::fault::{Fault, FaultKind, NemesisKind};
 
 pub(crate) mod kinds;
+mod requests;
+mod rotation;
+mod scenarios;
+mod swarm;
 
-/// The kind of run that a seed gets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Strategy {
-    /// The scenario as it is.
-    Usual,
-    /// The same after an outage that causes a failover.
-    AfterFailover,
-    /// No faults, but all clients busy. Races between requests and lagging replicas need many requests that overlap.
-    Stress,
-    /// A swarm of only the faults of clocks. Among twenty kinds they are rare, and restarts erase their damage.
-    WrongClocks,
+pub(crate) use rotation::{SEEDS_PER_CYCLE, Strategy};
+pub(super) use scenarios::Measurements;
+
+use rotation::{Rotation, Size, Turn};
+use scenarios::{Scenarios, TimedScenario};
+use swarm::Swarm;
+
+/// The starts of programs that every run has besides those of nodes and clients: the load and a check.
+const OTHER_STARTS: u32 = 2;
+
+/// The runs of all seeds.
+pub(super) struct Plan {
+    nodes: NodeKind,
+    rotation: Rotation,
+    scenarios: Scenarios,
+    /// The kinds of faults, without strategies.
+    kinds: Vec<NemesisKind>,
+    /// The outage with which every other run begins, if a failover is slow.
+    opening: Option<Fault>,
+    /// Whether the plan chooses the times of requests.
+    places_requests: bool,
+    steps: Option<StepSettings>,
+    failovers: Option<FailoverSettings>,
 }
 
-/// The strategies of consecutive seeds. A seed whose strategy the plan lacks gets the usual one.
-const ROTATION: [Strategy; 4] =
-    [Strategy::Usual, Strategy::AfterFailover, Strategy::Stress, Strategy::AfterFailover];
+/// What a seed runs.
+pub(super) struct PlannedRun {
+    pub(super) strategy: Strategy,
+    pub(super) scenario: Scenario,
+    /// The number of faults at the end of the scenario's list that the plan has drawn.
+    pub(super) drawn_count: usize,
+    /// The limit for faults that react.
+    pub(super) max_restarts: Option<u32>,
+    pub(super) driver: Option<Driver>,
+}
 
-/// The scenarios of all seeds.
-#[derive(Clone, Debug)]
-pub(crate) struct Plan {
-    usual: Scenario,
-    /// The outage of [`Strategy::AfterFailover`].
-    pub(super) opening: Option<Fault>,
-    /// The scenario of [`Strategy::Stress`].
-    pub(super) stress: Option<Scenario>,
-    /// Whether [`Strategy::WrongClocks`] takes the last place of the rotation.
-    has_clock_runs: bool,
+/// What chooses the faults of a run from its events.
+pub(super) enum Driver {
+    Steps(Arc<Mutex<StepDriver>>),
+    Failovers(Arc<Mutex<FailoverDriver>>),
+}
+
+impl Driver {
+    pub(super) fn to_shared(&self) -> SharedDriver {
+        match self {
+            Driver::Steps(driver) => Arc::clone(driver) as _,
+            Driver::Failovers(driver) => Arc::clone(driver) as _,
+        }
+    }
+}
+
+impl PlannedRun {
+    /// Returns the run of a scenario as it is.
+    pub(super) fn new(scenario: Scenario) -> PlannedRun {
+        PlannedRun { strategy: Strategy::Nemesis, scenario, drawn_count: 0, max_restarts: None, driver: None }
+    }
+}
+
+/// Returns faults that split the data of all connections until the load ends. They hide no other failure, and only a rare place may matter.
+fn split_all_connections(scenario: &Scenario, scope: &FaultScope) -> Vec<Fault> {
+    let at = Time::ZERO
+        + scenario.warmup
+        + scenario.nemesis.as_ref().map(|nemesis| nemesis.delay).unwrap_or_default();
+    let connections = scope.nodes.iter().filter_map(|node| scope.connections_of(node));
+    connections.map(|connections| Fault { at, lasts: None, fault: FaultKind::Split(connections) }).collect()
 }
 
 impl Plan {
-    /// Returns the plan that gives every seed this scenario.
-    pub(crate) fn new(scenario: Scenario) -> Plan {
-        Plan { usual: scenario, opening: None, stress: None, has_clock_runs: false }
+    pub(super) fn to_run(&self, protocol: &dyn Protocol, seed: u64) -> PlannedRun {
+        self.to_run_of_turn(protocol, seed, self.rotation.turn_of(seed))
     }
 
-    /// Gives some seeds only wrong clocks, if the swarm has steps of clocks.
-    pub(super) fn add_clock_runs(&mut self) {
-        let has = |kind| self.usual.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&kind));
-        self.has_clock_runs = has(NemesisKind::Swarm) && has(NemesisKind::ClockStep);
+    /// Returns the run that replaces one that was too small for a verdict or a fault. `None` if there is no larger one.
+    pub(super) fn to_larger_run(&self, protocol: &dyn Protocol, seed: u64) -> Option<PlannedRun> {
+        let larger = Turn { strategy: Strategy::Nemesis, size: Size::Dense, number: 0 };
+        let count_requests = |turn| self.scenarios.get(turn).request_count;
+        let turn = self.rotation.turn_of(seed);
+        // Failovers in a row may leave a system no time to serve, however many requests it gets.
+        (turn.strategy == Strategy::Failovers || count_requests(turn) < count_requests(larger))
+            .then(|| self.to_run_of_turn(protocol, seed, larger))
     }
 
-    pub(super) fn strategy_of(&self, seed: u64) -> Strategy {
-        let place = (seed % ROTATION.len() as u64) as usize;
-        if self.has_clock_runs && place == ROTATION.len() - 1 {
-            return Strategy::WrongClocks;
+    fn to_run_of_turn(&self, protocol: &dyn Protocol, seed: u64, turn: Turn) -> PlannedRun {
+        let TimedScenario { scenario, time_limit, .. } = self.scenarios.get(turn);
+        let mut run = PlannedRun::new(Scenario { seed, ..scenario.clone() });
+        run.strategy = turn.strategy;
+        run.max_restarts = self.limit_restarts(&run.scenario, turn.size);
+        if seed % 2 == 1 && turn.strategy != Strategy::LongOutage && run.scenario.nemesis.is_some() {
+            run.scenario.faults.extend(self.opening.clone());
         }
-        match ROTATION[place] {
-            Strategy::AfterFailover if self.opening.is_none() => Strategy::Usual,
-            Strategy::Stress if self.stress.is_none() => Strategy::Usual,
-            strategy => strategy,
-        }
-    }
 
-    pub(crate) fn to_scenario(&self, seed: u64) -> Scenario {
-        let scenario = match self.strategy_of(seed) {
-            Strategy::Usual => self.usual.clone(),
-            Strategy::AfterFailover => {
-                let mut scenario = self.usual.clone();
-                scenario.faults.extend(self.opening.clone());
-                scenario
-            }
-            Strategy::WrongClocks => {
-                use NemesisKind::{ClockStep, Skew, Swarm};
-                let mut scenario = self.usual.clone();
-                if let Some(nemesis) = &mut scenario.nemesis {
-                    nemesis.kinds.retain(|kind| matches!(kind, Swarm | Skew | ClockStep));
-                    nemesis.churn = None;
+        let scope = self.nodes.system_file().map(|file| file.to_scope(&run.scenario.members()));
+        let full_scope = scope.clone().unwrap_or_else(|| FaultScope::all(&run.scenario.members()));
+        let mut load_end = Time::ZERO + scenario.warmup + *time_limit;
+        match turn.strategy {
+            Strategy::Nemesis => {}
+            Strategy::Stress => return run,
+            Strategy::Reactive => {
+                if let Some(nemesis) = &mut run.scenario.nemesis {
+                    nemesis.kinds.retain(|kind| *kind != NemesisKind::Swarm);
                 }
-                scenario
             }
-            Strategy::Stress => self.stress.clone().expect("only a plan with stress runs has this strategy"),
-        };
-        Scenario { seed, ..scenario }
+            Strategy::Swarm
+            | Strategy::DefaultKind
+            | Strategy::RequestedKind
+            | Strategy::LongOutage
+            | Strategy::SlowFaults => {
+                let swarm = Swarm { plan: self, scenario: &run.scenario, scope, time_limit: *time_limit };
+                let drawn = swarm.draw(turn, run.max_restarts);
+                load_end = drawn.load_end;
+                run.scenario.settle = run.scenario.settle + drawn.extra_settle;
+                run.drawn_count = drawn.faults.len();
+                run.scenario.faults.extend(drawn.faults);
+                run.scenario.nemesis = None;
+            }
+            Strategy::Steps(tasks) => {
+                let settings = self.steps.clone().expect("only a plan with steps has this strategy");
+                requests::leave_to_driver(protocol, &mut run.scenario);
+                let driver =
+                    StepDriver::new(settings, &run.scenario, full_scope, tasks, turn.number, load_end);
+                run.driver = Some(Driver::Steps(Arc::new(Mutex::new(driver))));
+                return run;
+            }
+            Strategy::Failovers => {
+                let settings = self.failovers.clone().expect("only a plan with replicas has this strategy");
+                let driver = FailoverDriver::new(settings, &run.scenario, full_scope, *time_limit);
+                run.driver = Some(Driver::Failovers(Arc::new(Mutex::new(driver))));
+                return run;
+            }
+        }
+        if turn.strategy != Strategy::Nemesis && seed % 3 == 1 && self.kinds.contains(&NemesisKind::Split) {
+            let splits = split_all_connections(scenario, &full_scope);
+            run.drawn_count += splits.len();
+            run.scenario.faults.extend(splits);
+        }
+        if self.places_requests {
+            requests::place_around_faults(protocol, &mut run.scenario, *time_limit, load_end);
+        }
+        run
+    }
+
+    /// Returns how many restarts a run may have: a multiple of the starts that it has without faults. Nodes in Rust restart for free.
+    fn limit_restarts(&self, scenario: &Scenario, size: Size) -> Option<u32> {
+        // A client starts for the load, and again for the final requests.
+        let client_starts = if self.nodes.has_client_programs() { 2 * scenario.client_count() } else { 0 };
+        let starts = scenario.members().present_count() + client_starts + OTHER_STARTS;
+        (!matches!(self.nodes, NodeKind::Rust)).then(|| starts * size.to_factor())
     }
 
     /// Returns a hash that the shards of one hunt share. It leaves out the date, which depends on the day on which a shard runs.
     pub(super) fn to_hash(&self) -> String {
-        let to_undated =
-            |scenario: &Scenario| Scenario { start_date: None, program: None, ..scenario.clone() };
-        let scenarios = (to_undated(&self.usual), self.stress.as_ref().map(to_undated));
-        let json = serde_json::to_string(&scenarios).expect("a scenario can be written as JSON");
-        format!("{:016x}", stable_hash(&json))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::scenario::document::Document;
-
-    fn read_scenario(name: &str) -> Scenario {
-        let json =
-            serde_json::json!({ "name": name, "nodes": 3, "protocol": { "p": {} }, "workload": { "w": {} } });
-        Scenario::read(&Document::parse(name, &json.to_string()).unwrap()).unwrap()
-    }
-
-    fn describe_seeds(plan: &Plan) -> Vec<String> {
-        let scenarios = (4..8).map(|seed| plan.to_scenario(seed));
-        scenarios
-            .map(|scenario| format!("{}: {} + {}", scenario.seed, scenario.name, scenario.faults.len()))
-            .collect()
-    }
-
-    #[test]
-    fn seeds_rotate_through_the_strategies_that_the_plan_has() {
-        let mut plan = Plan::new(read_scenario("usual"));
-        assert_eq!(describe_seeds(&plan), ["4: usual + 0", "5: usual + 0", "6: usual + 0", "7: usual + 0"]);
-
-        plan.stress = Some(read_scenario("stress"));
-        plan.opening = serde_json::from_str(r#"{"at": "3s", "fault": {"kill": ["n0"]}}"#).unwrap();
-        assert_eq!(describe_seeds(&plan), ["4: usual + 0", "5: usual + 1", "6: stress + 0", "7: usual + 1"]);
-    }
-
-    #[test]
-    fn the_hash_depends_on_the_scenario_but_not_on_its_date() {
-        let scenario = read_scenario("usual");
-        let hash = Plan::new(scenario.clone()).to_hash();
-        let start_date = Some("2030-05-17".parse().unwrap());
-        assert_eq!(Plan::new(Scenario { start_date, ..scenario.clone() }).to_hash(), hash);
-        assert_ne!(Plan::new(Scenario { nodes: 4, ..scenario }).to_hash(), hash);
+        let turns = (0..SEEDS_PER_CYCLE).map(|seed| self.rotation.turn_of(seed));
+        let hash = turns.fold(0, |hash, turn| {
+            let scenario = Scenario { start_date: None, ..self.scenarios.get(turn).scenario.clone() };
+            stable_hash(&(hash, stable_hash(&scenario)))
+        });
+        format!("{hash:016x}")
     }
 }

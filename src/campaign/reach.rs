@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rumormill_core::internal::{CueFinder, FaultEffect, describes_state, fault_effects};
 use serde::{Deserialize, Serialize};
 
+use super::step_coverage::StepCoverage;
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::text::printable;
@@ -101,18 +102,18 @@ impl FaultGroup {
             FaultGroup::Wipe => ["lost disk", "lost disks"],
             FaultGroup::Cut => ["cut", "cuts"],
             FaultGroup::Pause => ["pause", "pauses"],
-            FaultGroup::BadLinks => ["period of bad links", "periods of bad links"],
-            FaultGroup::BadDisk => ["period of a bad disk", "periods of bad disks"],
+            FaultGroup::BadLinks => ["link fault", "link faults"],
+            FaultGroup::BadDisk => ["disk fault", "disk faults"],
             FaultGroup::WrongClock => ["wrong clock", "wrong clocks"],
-            FaultGroup::Stall => ["period of stalls", "periods of stalls"],
+            FaultGroup::Stall => ["thread stall", "thread stalls"],
             FaultGroup::Action => ["action", "actions"],
             FaultGroup::Reset => ["reset", "resets"],
-            FaultGroup::Split => ["period of split data", "periods of split data"],
+            FaultGroup::Split => ["TCP split", "TCP splits"],
             FaultGroup::Stop => ["stop", "stops"],
             FaultGroup::OneClient => ["fault of one client", "faults of one client"],
             FaultGroup::ClockStep => ["clock step", "clock steps"],
             FaultGroup::FullDisk => ["full disk", "full disks"],
-            FaultGroup::Lookups => ["period of bad look-ups", "periods of bad look-ups"],
+            FaultGroup::Lookups => ["DNS fault", "DNS faults"],
             FaultGroup::NewAddress => ["new address", "new addresses"],
             FaultGroup::SilentDrop => ["silent drop", "silent drops"],
             FaultGroup::KillChild => ["killed child", "killed children"],
@@ -142,6 +143,8 @@ pub(crate) struct Reach {
     pub(crate) seen: BTreeMap<String, u64>,
     /// For each action that was drawn, how often its command has succeeded.
     pub(crate) actions: BTreeMap<String, u64>,
+    #[serde(default)]
+    pub(crate) steps: StepCoverage,
 }
 
 impl Reach {
@@ -152,6 +155,7 @@ impl Reach {
             .actions
             .iter()
             .for_each(|(name, count)| *self.actions.entry(name.clone()).or_default() += count);
+        self.steps.add(&other.steps);
         self.recoveries += other.recoveries;
         self.busiest_changes += other.busiest_changes;
         self.requests += other.requests;
@@ -234,6 +238,9 @@ impl Observer for ReachCounter {
         }
         match *event {
             TraceEvent::Deliver(..) => self.lead_messages += 1,
+            // A system needs no recovery from a split, which may last for the whole load.
+            TraceEvent::FaultBegins(_, fault) | TraceEvent::FaultEnds(_, fault)
+                if matches!(fault.fault, FaultKind::Split(_)) => {}
             TraceEvent::FaultBegins(..) => {
                 (self.active_faults, self.has_had_fault, self.later_writes) =
                     (self.active_faults + 1, true, None);

@@ -19,19 +19,21 @@ use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save::EarlyFolder;
-use crate::campaign::hunt::{EndedHunt, Hunt};
+use crate::campaign::hunt::{EndedHunt, Hunt, with_grace};
 use crate::campaign::hunt_result::HuntResult;
 use crate::campaign::plan::kinds;
 use crate::campaign::progress::now;
 use crate::campaign::runner::{Batch, is_endless, seeds_from};
-use crate::campaign::settings::Settings;
+use crate::campaign::settings::{NodeKind, Settings};
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::{
-    describe_cost, describe_finding, describe_obstacle, describe_subject, format_hunt,
+    describe_cost, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_subject,
+    format_hunt,
 };
 use crate::report::terminal::{Row, Terminal, join_facts};
 use crate::run::QuietPanics;
+use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;
 use crate::workload::Verdict;
 
@@ -40,6 +42,9 @@ const DEFAULT_DURATION: Duration = Duration::from_secs(300);
 
 /// Height of the diagram of the first failure, in lines.
 const DIAGRAM_LINES: usize = 22;
+
+/// About how many times as long as for its first result a hunt needs until every kind of fault has had its turn.
+const FIRST_RESULTS_PER_HUNT: u64 = 5;
 
 /// Distance between the first seeds of two shards that have no last one.
 const SEEDS_PER_SHARD: u64 = 1_000_000_000;
@@ -97,8 +102,8 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
         "nemesis" => arg.help("Kinds of faults to use, such as partition,kill, or all. By default the hunt uses those that every correct program must survive"),
         "nemesis_interval" => arg.help("Typical length of a fault. Unless the file sets it, the hunt measures how long a failover takes, and uses about three times that"),
         "nemesis_delay" => arg.requires(Resettable::Reset).help("Time before the first fault (default: half of --nemesis-interval)"),
-        "time_limit" => arg.help("How long clients send requests in each run (default: five to ten times --nemesis-interval)"),
-        "rate" => arg.help("Requests per second. Unless the system file sets it, the hunt picks a rate that gives each run 150 to 600 requests in total"),
+        "time_limit" => arg.help("How long clients send requests in each run (default: 5 to 20 times --nemesis-interval, short runs first)"),
+        "rate" => arg.help("Requests per second. Unless the system file sets it, the hunt picks a rate that gives a typical run about 100 requests for servers, and 150 to 600 for nodes"),
         "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each different failure"),
         "system" => arg.conflicts_with_all(["protocol", "node_count"]),
         "bin" => arg.conflicts_with("protocol").help("Run this program as every node. This needs --virtual. Its arguments come after --"),
@@ -131,7 +136,14 @@ fn run_hunt(
         });
         load_settings(protocols, settings, &overrides)
     };
+    let named_kinds = settings.faults.kinds.clone();
+    // Without a strategy, this kind needs a long `--time-limit`. The plan chooses one.
+    if named_kinds.contains(&NemesisKind::LongOutage) && settings.load.time_limit.is_none() {
+        settings.faults.kinds = kinds::with_strategy(named_kinds.clone());
+    }
     let loaded = load(&settings)?;
+    let is_maelstrom_node =
+        matches!(settings.nodes, NodeKind::Program { has_disks: false, has_sockets: false });
     settings.faults.kinds = kinds::for_hunt(&settings, loaded.registry_entry.survives);
     if settings.faults.has_all && !settings.nodes.has_disks() {
         super::fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(&settings));
@@ -155,6 +167,7 @@ fn run_hunt(
         subject,
         built_in,
         settings,
+        named_kinds,
         load: &|settings| Ok(load(settings)?.scenario),
         batch: Batch { unit: "runs", ..stop.to_batch(seeds, args.jobs, interrupt.flag()) },
         budget: args.budget,
@@ -162,12 +175,23 @@ fn run_hunt(
         format_repeat: &|seeds| command_for_part(subject, seeds),
         interrupt,
     };
-    let EndedHunt { result, first_failure, seeds, notes, status } = hunt.run(empty)?;
+    let EndedHunt { result, first_failure, seeds, first_result_at, notes, status } = hunt.run(empty)?;
 
     for note in &notes {
         print_note(note);
     }
     let mut commands = Vec::new();
+    let needed = first_result_at.map_or(Duration::ZERO, |at| at - started_at);
+    if stop.duration.is_some() && !duration.is_zero() && needed > with_grace(duration) {
+        let text = describe_overrun(needed);
+        if args.json {
+            print_note(&format!("warning: {text}"));
+        }
+        commands.push(Row::warning(&text));
+    }
+    if is_maelstrom_node {
+        commands.extend(describe_faults_beyond_maelstrom(&result).map(|text| Row::text("Maelstrom", &text)));
+    }
     if result.verdict() == Verdict::Pass && !untried.is_empty() {
         commands.push(Row::text("not tried", &untried));
     }
@@ -194,6 +218,15 @@ fn run_hunt(
         return Err(interrupt.to_failure("; all failures were kept"));
     }
     Ok(crate::report::exit_code(result.verdict()))
+}
+
+/// Says how long a hunt needs, if its calibration and its first run have taken this long.
+fn describe_overrun(needed: Duration) -> String {
+    let seconds = needed.as_secs() + 1;
+    format!(
+        "--for is too short for this system: measuring it and making one run took {seconds} s. To try every kind of fault, use about --for {}s",
+        seconds * FIRST_RESULTS_PER_HUNT
+    )
 }
 
 /// Returns whether a `--set` needs the nemesis that the hunt adds. All others change a scenario file when it is read.

@@ -14,6 +14,7 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::truncate_chars;
 use crate::base::time::Span;
 use crate::campaign::findings::save::has_key;
+use crate::campaign::plan::SEEDS_PER_CYCLE;
 use crate::campaign::subject::{StartDate, Subject};
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
@@ -77,10 +78,11 @@ fn parse_seed(text: &str) -> Result<u64, String> {
     /// Drawn seeds are below this number, so that every reader of JSON keeps their digits.
     const LIMIT: u64 = 1_000_000_000_000;
     if text != RANDOM_SEED {
-        return parse_u64(text);
+        return parse_u64(text).map_err(|advice| format!("{advice}, or `{RANDOM_SEED}`"));
     }
+    // A hunt from such a seed begins with its shortest runs.
     getrandom::u64()
-        .map(|bits| bits % LIMIT)
+        .map(|bits| bits % LIMIT / SEEDS_PER_CYCLE * SEEDS_PER_CYCLE)
         .map_err(|error| format!("no seed can be drawn: {error}; write a number"))
 }
 

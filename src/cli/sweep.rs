@@ -17,7 +17,6 @@ use super::tested_program::{assigned_keys, check_program_given, stored_document}
 use super::{CliResult, Exit, Failure, print_note, shell_words};
 use crate::base::text::file_names::to_path;
 use crate::campaign::findings::save::sanitize_file_name;
-use crate::campaign::plan::Plan;
 use crate::campaign::progress::now;
 use crate::campaign::runner::{Batch, BatchEnd, StopReason, is_endless, seeds_from};
 use crate::campaign::tally::{RunOutcome, Tally};
@@ -321,7 +320,6 @@ fn run_remaining(
     // instead, so that all get the same seeds.
     let takes_turns = args.may_shorten_seeds();
     let point_count = points.len() as u64;
-    let plans = Vec::from_iter(loaded.iter().map(|loaded| Plan::new(loaded.scenario.clone())));
     let run = |number: u64| {
         let (point_index, seed_index) = match takes_turns {
             true => (number % point_count, number / point_count),
@@ -329,7 +327,7 @@ fn run_remaining(
         };
         let point_index = point_index as usize;
         let started_at = now();
-        let scenario = plans[point_index].to_scenario(seeds.start + seed_index);
+        let scenario = Scenario { seed: seeds.start + seed_index, ..loaded[point_index].scenario.clone() };
         let summary = protocols[point_index].run(&scenario, None, None);
         let line = RunLine::new(&scenario, &points[point_index], &summary, &columns);
         Ok(SweptRun {

@@ -27,7 +27,8 @@ mod seeds;
 pub(crate) use failure::Findings;
 pub(crate) use history::HistoryReport;
 pub(crate) use hunt::{
-    describe_finding, describe_obstacle, describe_progress, describe_warning, format_hunt,
+    describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_progress,
+    describe_warning, format_hunt,
 };
 pub(crate) use seeds::SeedsReport;
 

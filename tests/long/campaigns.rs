@@ -257,7 +257,11 @@ fn a_saved_failure_keeps_the_final_requests_that_depend_on_the_size_of_its_load(
 fn a_hunt_of_a_scenario_has_room_for_its_faults_and_for_a_failover() {
     let Some(workspace) = system("") else { return };
     workspace.write("open.json", r#"{"name": "open"}"#);
-    assert_says(&run(&workspace, "hunt open.json --seed 0 --nemesis kill"), 0, &["10 s, 5 requests/s"]);
+    assert_says(
+        &run(&workspace, "hunt open.json --seed 0 --nemesis kill"),
+        0,
+        &["5 s to 20 s, 5 requests/s"],
+    );
     let late = json!({ "name": "late", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": {} },
         "faults": [{ "at": "15s", "for": "1s", "fault": { "pause": ["n0"] } }] });
     workspace.write("late.json", late.to_string());

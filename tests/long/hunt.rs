@@ -261,14 +261,14 @@ fn if_a_failover_is_slow_every_other_run_begins_with_one() {
     let client = r#"while read -r request; do case $(($(date +%s) - $(date -d 2030-01-01 +%s))) in
         [3-8]) echo '{"type": "error", "code": 11}';; *) echo '{}';; esac; done"#;
     let Some(workspace) = system(&format!(
-        "settle = '1s'\n[logs]\nsometimes = {{ late = 'starts at 19' }}\n\
+        "settle = '1s'\n[logs]\nsometimes = {{ late = 'starts at 17' }}\n\
          [roles.db]\ncount = 2\nrun = 'date \"+starts at %S\"; sleep 1000'\nready = 'true'\n[clients]\nrun = '''{client}'''\nrate = 2\n\
          requests = '''f() {{ seq -f '{{\"type\": \"put\", \"n\": %g}}' $2; }}; f'''"
     )) else {
         return;
     };
-    // The outage lasts from 3 s for a unit of 16 s. All other faults end before 16 s.
-    let late_starts = [0, 1].map(|seed| {
+    // The outage lasts from 3 s for an interval of 14 s. All other faults end before 16 s.
+    let late_starts = [0, 3].map(|seed| {
         let options = format!("--seed {seed} --start-date 2030-01-01 --nemesis kill --time-limit 20");
         run(&workspace, &format!("hunt {options} --json")).json()["reached"]["seen"]["late"].clone()
     });
@@ -323,7 +323,7 @@ fn a_thread_that_spins_while_another_sleeps_is_neither_a_failure_nor_a_pass() {
 }
 
 #[test]
-fn every_fourth_seed_is_a_stress_run_unless_the_load_is_given() {
+fn some_seeds_are_stress_runs_unless_the_load_is_given() {
     let Some(workspace) = system(
         r#"settle = '1s'
         [roles.db]
@@ -339,11 +339,11 @@ fn every_fourth_seed_is_a_stress_run_unless_the_load_is_given() {
         return;
     };
     let hunt = |options| run(&workspace, &format!("hunt --nemesis pause --budget 0s {options}"));
-    let result = hunt("--seeds 1..4 --env MOST=1000 --json").json();
+    let result = hunt("--seeds 1..4 --env MOST=190 --json").json();
     let failure = &result["failures"][0];
     assert_eq!([&failure["seed"], &failure["runs"], &failure["faults"]], [&json!(2), &json!(1), &json!([])]);
-    assert_eq!(hunt("--seed 2 --env MOST=1000 --rate 5 --json").json()["failures"], json!([]));
-    assert_says(&hunt("--seed 2 --env MOST=9000"), 2, &["only stress runs had a verdict", "1800 requests/s"]);
+    assert_eq!(hunt("--seed 2 --env MOST=190 --rate 5 --json").json()["failures"], json!([]));
+    assert_says(&hunt("--seed 2 --env MOST=9000"), 2, &["only stress runs had a verdict", "1600 requests/s"]);
 }
 
 #[test]

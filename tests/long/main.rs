@@ -39,6 +39,7 @@ mod forwarding;
 mod hangs;
 mod host;
 mod hunt;
+mod hunt_plan;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

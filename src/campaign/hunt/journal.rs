@@ -3,6 +3,7 @@
 //! Which run best shows a failure is known only at the end. Until then the first run of each is kept in a file, in case the hunt is killed.
 
 use std::path::PathBuf;
+use std::time::Instant;
 
 use super::{Hunt, MeasuredRun};
 use crate::campaign::findings::save::{SavedFile, save_failure_of_program};
@@ -17,6 +18,8 @@ pub(super) struct Journal<'a> {
     /// The runs that have been counted, without their failures.
     pub(super) result: HuntResult,
     pub(super) failed_runs: FailedRuns,
+    /// When the first seed had ended.
+    pub(super) first_result_at: Option<Instant>,
     /// The runs that were saved when they ended.
     saved: Vec<(Finding, SavedFile)>,
     /// Those of them that have not been counted, because an earlier seed is still running.
@@ -31,6 +34,7 @@ impl<'a> Journal<'a> {
             hunt,
             result,
             failed_runs: FailedRuns::default(),
+            first_result_at: None,
             saved: Vec::new(),
             uncounted: Vec::new(),
             earlier,

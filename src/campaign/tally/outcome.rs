@@ -1,13 +1,13 @@
 //! What a tally needs to know about one run.
 
-use rumormill_core::internal::{FaultCoverage, FaultEffect, fault_coverage, fault_effects};
+use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects};
 
 use crate::base::hash::IndexMap;
 use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
 use crate::run::Summary;
 use crate::scenario::Scenario;
-use crate::sim::fault::NemesisKind;
+use crate::sim::fault::{Fault, NemesisKind};
 use crate::workload::Verdict;
 
 /// The verdict, the warnings and the faults of a run.
@@ -72,5 +72,18 @@ impl RunOutcome {
             fault_kinds,
             coverage: fault_coverage(summary, scenario),
         }
+    }
+
+    /// Treats the last faults of the scenario's list like those of a swarm: the tally says if their kind has done nothing in all runs.
+    pub(crate) fn excuse_drawn_faults(&mut self, scenario: &Scenario, summary: &Summary, drawn_count: usize) {
+        let to_warning = |(fault, effect): (&Fault, _)| match effect {
+            FaultEffect::None(cause) => Some(WarningKind::of_idle_fault(fault.fault.name(), cause)),
+            FaultEffect::TookEffect => None,
+        };
+        let kinds =
+            Vec::from_iter(scenario.faults.iter().zip(fault_effects(summary, scenario)).map(to_warning));
+        let (written, drawn) = kinds.split_at((scenario.faults.len() - drawn_count).min(kinds.len()));
+        self.warnings
+            .retain(|warning| written.contains(&Some(warning.kind)) || !drawn.contains(&Some(warning.kind)));
     }
 }

@@ -11,7 +11,6 @@ use super::failure::FollowUp;
 use super::{Args, VirtualTest, replay_command};
 use crate::base::text::format_count;
 use crate::campaign::findings::failing_run::FailingRun;
-use crate::campaign::plan::Plan;
 use crate::campaign::progress::now;
 use crate::campaign::seeds::{CountedSeed, CountedSeeds, SeedRun, count_seeds};
 use crate::campaign::subject::Subject;
@@ -46,9 +45,9 @@ pub(super) fn test(
     let protocol = subject.protocol;
     let base = &loaded.scenario;
     let columns = &load::table_columns(&args.figures, loaded, &[])?;
-    let plan = Plan::new(base.clone());
+    let to_scenario = |seed| Scenario { seed, ..base.clone() };
     let batch = args.stop.to_batch(seeds.clone(), args.jobs, interrupt.flag());
-    let run_seed = |seed| SeedRun::simulate(subject, plan.to_scenario(seed), columns).map(Some);
+    let run_seed = |seed| SeedRun::simulate(subject, to_scenario(seed), columns).map(Some);
     let CountedSeeds { results, example, end } =
         count_seeds(&batch, columns, &run_seed, &mut add_cases(subject, suite))?;
 
@@ -62,7 +61,7 @@ pub(super) fn test(
         requested_runs,
         stop_rows: &covered.to_rows(),
     };
-    let scenario = plan.to_scenario(example.as_ref().map_or(seeds.start, |run| run.scenario.seed));
+    let scenario = to_scenario(example.as_ref().map_or(seeds.start, |run| run.scenario.seed));
     let complete = check_complete(stats, requested_runs);
     let example = example.map(|run| run.summary);
     let failing = stats

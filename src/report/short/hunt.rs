@@ -2,15 +2,20 @@
 
 use std::cmp::Reverse;
 
+use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
 use crate::base::text::file_names::from_os;
-use crate::base::text::format_count;
+use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
 use crate::campaign::hunt_result::{Calibrated, Finding, HuntResult, Obstacle};
-use crate::campaign::reach::Reach;
+use crate::campaign::reach::{FaultGroup, Reach};
+use crate::campaign::step_coverage::TaskCoverage;
 use crate::campaign::tally::{CountedWarning, Tally};
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
 use crate::workload::Verdict;
+
+/// Maximum number of tasks whose steps are shown.
+const MAX_SHOWN_TASKS: usize = 12;
 
 /// Returns the report. `diagram` is that of the first failure, `cost` is the time that the hunt took, and `commands` are rows for its end.
 pub(crate) fn format_hunt(
@@ -142,19 +147,83 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         .map(|cause| format!("{}, first: {cause}", format_count(result.tally.unknown, "run")));
     let idle =
         join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
-    let rows = [
-        ("tried", (!faults.is_empty()).then_some(tried)),
+    let mut rows = Vec::from_iter((!faults.is_empty()).then(|| Row::text("tried", &tried)));
+    rows.extend(list_steps(reach));
+    let others = [
         ("no effect", (!idle.is_empty() && result.failures.is_empty()).then_some(idle)),
         ("reached", (!reached.is_empty()).then_some(reached)),
         ("never seen", (!unseen.is_empty()).then(|| unseen + caveat)),
         ("no verdict", unknown),
         ("each run", result.settings.as_ref().map(|settings| describe_settings(settings, reach))),
     ];
-    rows.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))).collect()
+    rows.extend(others.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))));
+    rows
+}
+
+/// Returns a row for each task, of which the first has the label.
+fn list_steps(reach: &Reach) -> Vec<Row> {
+    let tasks = &reach.steps.0;
+    let shown = tasks.iter().take(MAX_SHOWN_TASKS);
+    let mut lines = Vec::from_iter(
+        shown.map(|(task, faults)| format!("{}: {}", printable(task), describe_steps(faults))),
+    );
+    if tasks.len() > lines.len() {
+        lines.push(format!("and {} more (--json lists them)", tasks.len() - lines.len()));
+    }
+    lines
+        .iter()
+        .enumerate()
+        .map(|(index, line)| Row::text(if index == 0 { "steps" } else { "" }, line))
+        .collect()
+}
+
+/// Returns words such as "all 18 steps with pauses and kills; 11 of 18 steps with crashes".
+fn describe_steps(faults: &TaskCoverage) -> String {
+    let mut groups: IndexMap<String, Vec<&str>> = IndexMap::default();
+    for (fault, steps) in faults {
+        let total = format_count(steps.len() as u64, if fault.hits_message() { "message" } else { "step" });
+        let share = match steps.values().filter(|is_tried| **is_tried).count() {
+            count if count == steps.len() && count > 1 => format!("all {total}"),
+            count => format!("{count} of {total}"),
+        };
+        groups.entry(share).or_default().push(fault.name_in_plural());
+    }
+    let parts =
+        Vec::from_iter(groups.iter().map(|(share, names)| format!("{share} with {}", join_names(names))));
+    if parts.is_empty() { "none tried".to_owned() } else { parts.join("; ") }
+}
+
+fn join_names(names: &[&str]) -> String {
+    match names {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        _ => names.concat(),
+    }
+}
+
+/// Says which faults of the failures Maelstrom would never inject, and how to leave them out. `None` if there are none.
+pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<String> {
+    let mut facts = Vec::new();
+    for (number, finding) in (1..).zip(&result.failures) {
+        let names = Vec::from_iter(finding.faults.iter().filter_map(|group| match group {
+            FaultGroup::Cut | FaultGroup::Pause | FaultGroup::Kill => None,
+            FaultGroup::BadLinks => Some("link faults (lost, duplicated or late messages)"),
+            other => Some(other.names()[1]),
+        }));
+        if !names.is_empty() {
+            let verb = if finding.is_minimal { "needs" } else { "may need" };
+            facts.push(format!("failure {number} {verb} {}", join_names(&names)));
+        }
+    }
+    (!facts.is_empty()).then(|| {
+        format!(
+            "{}. Maelstrom's nemesis has no such faults; to leave them out, use --nemesis partition,pause",
+            facts.join("; ")
+        )
+    })
 }
 
 fn describe_settings(settings: &Calibrated, reach: &Reach) -> String {
-    let Calibrated { pace, unit_ns, time_limit_ns, rate, stress } = settings;
+    let Calibrated { pace, unit_ns, time_limit_ns, time_limits_ns, rate, stress } = settings;
     let load = if reach.requests > 0 { format!(", {rate} requests/s") } else { String::new() };
     let format = |nanos: u64| format_span(Span::from_nanos(nanos));
     let cause = match (pace.failover_ns, pace.restart_ns) {
@@ -162,11 +231,15 @@ fn describe_settings(settings: &Calibrated, reach: &Reach) -> String {
         (None, Some(time)) => format!("no failover, and a restart took {}", format(time)),
         (None, None) => String::new(),
     };
+    let length = match *time_limits_ns {
+        Some([short, long]) if short < long => format!("{} to {}", format(short), format(long)),
+        Some(_) | None => format(*time_limit_ns),
+    };
     join_facts([
-        format!("{}{load}, fault interval {}", format(*time_limit_ns), format(*unit_ns)),
+        format!("{length}{load}, fault interval {}", format(*unit_ns)),
         cause,
         stress.map_or_else(String::new, |load| {
-            format!("stress runs: {}, {} requests/s, no faults", format(load.time_limit_ns), load.rate)
+            format!("stress runs: up to {}, {} requests/s, no faults", format(load.time_limit_ns), load.rate)
         }),
     ])
 }

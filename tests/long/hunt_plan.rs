@@ -1,0 +1,192 @@
+//! The plan of a hunt: faults at every step, the limit on restarts, loads that end during a fault, and `--for`.
+
+use serde_json::{Value, json};
+
+use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use crate::support::root;
+
+const SERVICE: &str = "--system service.toml --jobs 1";
+const COUNTER: &str = "-w g-counter --bin ./counter --virtual --node-count 3 --jobs 1";
+
+/// Returns a folder with one program of tests/fixtures/planted.
+fn planted(name: &str) -> Option<Workspace> {
+    if skip_without(&["cc", TRACING]) {
+        return None;
+    }
+    let workspace = Workspace::new();
+    for file in std::fs::read_dir(root().join("tests/fixtures/planted")).unwrap().flatten() {
+        std::fs::copy(file.path(), workspace.path("").join(file.file_name())).unwrap();
+    }
+    assert_says(&workspace.shell(&format!("cc -o {name} {name}.c")), 0, &[]);
+    Some(workspace)
+}
+
+fn system(server: &str, more_keys: &str) -> Option<Workspace> {
+    let text = format!(
+        "settle = '1s'\nroles.db = {{ run = '{server}; exec sleep 1000', ready = 'true' }}\n{more_keys}"
+    );
+    (!skip_without(&[TRACING])).then(|| Workspace::with("rumormill.toml", text))
+}
+
+fn hunt(workspace: &Workspace, options: &str) -> CommandOutput {
+    workspace.shell(&format!("\"$RUMORMILL\" hunt {options}"))
+}
+
+#[test]
+fn a_correct_service_passes_with_all_steps_tried() {
+    let Some(workspace) = planted("service") else { return };
+    assert_says(
+        &hunt(&workspace, &format!("{SERVICE} --seed 0 --nemesis pause")),
+        0,
+        &["add: all 7 steps with pauses", "read: all 4 steps with pauses"],
+    );
+}
+
+#[test]
+fn a_failure_at_a_step_is_saved_as_plain_faults_and_requests() {
+    let Some(workspace) = planted("service") else { return };
+    let options = format!("{SERVICE} --seed 0 --env BUG=claim --json");
+    let failure = &hunt(&workspace, &format!("{options} --budget 0s")).json()["failures"][0];
+    assert_says(
+        &workspace.shell(failure["rerun"].as_str().unwrap()),
+        1,
+        &[failure["message"].as_str().unwrap()],
+    );
+
+    let failure = &hunt(&workspace, &format!("{options} --budget 30runs")).json()["failures"][0];
+    let small: Value = serde_json::from_str(&workspace.read(failure["file"].as_str().unwrap())).unwrap();
+    assert_eq!(small["faults"].as_array().unwrap().len(), 1, "{small}");
+}
+
+#[test]
+fn a_saved_run_of_steps_or_failovers_has_the_same_history() {
+    // The history has all times. The check fails with its checksum, except in the short run of the calibration.
+    let check = "checks.sum = 'test $(wc -l <$RUMORMILL_HISTORY) -lt 42 || { cksum; exit 1; }'";
+    for (name, seed) in [("service", 0), ("service", 5), ("raft", 0), ("raft", 1)] {
+        let Some(workspace) = planted(name) else { return };
+        workspace.write("rumormill.toml", workspace.read(&format!("{name}.toml")) + check);
+        let result =
+            hunt(&workspace, &format!("--seed {seed} --nemesis-interval 1 --budget 0s --json")).json();
+        let failure = &result["failures"][0];
+        assert_ne!(failure["faults"], json!([]));
+        assert_says(
+            &workspace.shell(failure["rerun"].as_str().unwrap()),
+            1,
+            &[failure["message"].as_str().unwrap()],
+        );
+    }
+}
+
+#[test]
+fn the_steps_of_shards_add_up() {
+    let Some(workspace) = planted("service") else { return };
+    for seed in [0, 8] {
+        let output = hunt(&workspace, &format!("{SERVICE} --seed {seed} --nemesis kill --out part-{seed}"));
+        assert_says(&output, 0, &[" of 7 steps with kills"]);
+    }
+    assert_says(
+        &workspace.shell("$RUMORMILL merge part-0 part-8 --out all"),
+        0,
+        &["add: all 7 steps with kills"],
+    );
+    let stored: Value = serde_json::from_str(&workspace.read("all/hunt.json")).unwrap();
+    assert_eq!(stored["reached"]["steps"]["add"]["kill"]["db ends a sync #1"], true);
+}
+
+#[test]
+fn a_fault_without_effect_does_not_count_for_its_step() {
+    // The client never talks to the server, so a pause of the server delays nothing.
+    let clients = r#"clients = { run = 'while read -r _; do echo {}; done', requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f''' }"#;
+    let Some(workspace) = system(":", clients) else { return };
+    let output = hunt(&workspace, "--seed 0 --nemesis pause,kill");
+    assert_says(&output, 0, &["put: 0 of 1 step with pauses; 1 of 1 step with kills"]);
+}
+
+#[test]
+fn restarts_and_actions_are_interrupted_at_their_steps() {
+    let check = "test -e half && echo torn";
+    let work = "sync; : >half; sync; rm half; sync";
+    for (server, action) in [(format!("{check}; {work}"), ":"), (check.to_owned(), work)] {
+        let Some(workspace) = system(&server, &format!("logs.never = ['torn']\nactions.tidy = '{action}'"))
+        else {
+            return;
+        };
+        assert_says(
+            &hunt(&workspace, "--seed 5 --nemesis kill,action --budget 0s"),
+            1,
+            &["torn", "action tidy: ", "restart of db: "],
+        );
+    }
+}
+
+#[test]
+fn the_first_runs_have_few_restarts() {
+    let Some(workspace) = system("sync", "") else { return };
+    let faults = &hunt(&workspace, "--seeds 0..5 --nemesis kill --json").json()["reached"]["faults"];
+    assert!((5..=20).contains(&faults["kill"].as_u64().unwrap()), "{faults}");
+}
+
+#[test]
+fn with_all_kinds_some_early_runs_have_only_one() {
+    let Some(workspace) = system("while sleep 1; do date; done", "") else { return };
+    let faults = &hunt(&workspace, "--seed 1 --nemesis all --json").json()["reached"]["faults"];
+    assert_eq!(Vec::from_iter(faults.as_object().unwrap().keys()), ["clock_step"]);
+}
+
+#[test]
+fn a_long_outage_needs_no_option_and_can_be_the_only_kind() {
+    let Some(workspace) = planted("service") else { return };
+    assert_says(&hunt(&workspace, &format!("{SERVICE} --seed 9")), 0, &["1 long outage"]);
+    assert_says(
+        &hunt(&workspace, &format!("{SERVICE} --seeds 0..3 --nemesis long-outage")),
+        0,
+        &["3 long outages"],
+    );
+}
+
+#[test]
+fn a_node_that_never_resends_fails_within_a_few_seeds() {
+    let Some(workspace) = planted("counter") else { return };
+    assert_eq!(hunt(&workspace, &format!("{COUNTER} --seeds 0..5")).code, 0);
+    let broken = format!("{COUNTER} --env BUG=no-resend --fail-fast");
+    assert_says(&hunt(&workspace, &format!("{broken} --seeds 0..5 --budget 0s")), 1, &["wrong final sum"]);
+
+    let with_kind =
+        |kind| hunt(&workspace, &format!("{broken} --seeds 0..20 --budget 200runs --nemesis {kind}"));
+    assert_says(&with_kind("flaky"), 1, &["failure 1 needs link faults", "--nemesis partition,pause"]);
+    assert!(!with_kind("partition").contains("Maelstrom"));
+}
+
+#[test]
+fn a_run_that_outlasts_the_time_of_a_hunt_is_abandoned() {
+    // In the stress run of seed 2, a client starts programs for an hour of virtual time.
+    let clients = r#"[clients]
+        timeout = '1h'
+        run = 'while read -r r; do case $r in *160*) while sleep 0.001; do :; done;; esac; echo {}; done'
+        requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f'''"#;
+    let Some(workspace) = system(":", clients) else { return };
+    let result = hunt(&workspace, "--seed 1 --for 2s --nemesis kill --jobs 2 --json").json();
+    assert_eq!([&result["verdict"], &result["seeds"]], [&json!("pass"), &json!(["1..2"])]);
+}
+
+#[test]
+fn merge_lists_a_failure_once_if_one_shard_needs_fewer_faults_for_it() {
+    let workspace = Workspace::new();
+    let flood =
+        "-w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1 --nemesis partition --seeds 0..8";
+    for shard in 1..=2 {
+        hunt(&workspace, &format!("{flood} --shard {shard}/2 --out part-{shard}"));
+    }
+    let mut stored: Value = serde_json::from_str(&workspace.read("part-1/hunt.json")).unwrap();
+    stored["failures"][0]["faults"] = json!(["cut", "pause"]);
+    workspace.write("part-1/hunt.json", stored.to_string());
+    for arguments in ["part-1 part-2 --out a", "part-2 part-1 --out b"] {
+        let merged = workspace.shell(&format!("$RUMORMILL merge {arguments}"));
+        assert!(merged.contains("1 failure in") && !merged.contains("pauses"), "{merged:?}");
+    }
+}
+
+#[test]
+fn the_error_of_a_seed_mentions_random() {
+    assert_says(&hunt(&Workspace::new(), "--seed soon"), 64, &["or `random`"]);
+}
