@@ -11,13 +11,16 @@ use clap::ValueEnum;
 use crate::pages::section;
 use crate::root;
 
+mod libraries;
 mod measurement;
 mod process_tree;
-mod rows;
+mod row;
+mod servers;
+mod suite;
 mod table;
 
 use measurement::Cell;
-use rows::ROWS;
+use suite::{SUITES, Suite};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -30,31 +33,43 @@ pub enum Column {
     Hunt,
     /// `hunt`, on the fixed version or the safe setting.
     Control,
-    /// `test --nemesis swarm`, on the version or setting that fails.
-    Swarm,
 }
 
-/// Measures the missing cells of these rows and columns; an empty list means all. Then writes the page, if none is missing.
+/// Measures the missing cells of these rows and columns; an empty list means all. Then writes each section of
+/// the page that lacks no cell.
 ///
 /// # Errors
 /// If a server cannot be installed, or a command ends without a report.
 pub fn run(numbers: &[usize], columns: &[Column], program: Option<PathBuf>) -> Result<()> {
-    if let Some(number) = numbers.iter().find(|number| !(1..=ROWS.len()).contains(number)) {
-        return Err(format!("there is no row {number}; the rows are 1 to {}", ROWS.len()).into());
+    let last = SUITES.iter().flat_map(Suite::numbered_rows).count();
+    if let Some(number) = numbers.iter().find(|number| !(1..=last).contains(number)) {
+        return Err(format!("there is no row {number}; the rows are 1 to {last}").into());
     }
     let servers = root().join("target/servers");
     std::fs::create_dir_all(&servers)?;
-    succeed(Command::new(root().join("xtask/src/defects/install.sh")).arg(&servers))?;
     let program = program.map_or_else(build_program, |path| Ok(path.canonicalize()?))?;
-    let numbers = if numbers.is_empty() { (1..=ROWS.len()).collect() } else { numbers.to_vec() };
-    for &column in if columns.is_empty() { Column::value_variants() } else { columns } {
-        for cell in numbers.iter().map(|&number| Cell::new(&servers, number, column)) {
-            if cell.read().is_none() {
-                cell.measure(&program)?;
+    let columns = if columns.is_empty() { Column::value_variants() } else { columns };
+
+    for suite in &SUITES {
+        let rows: Vec<_> = suite
+            .numbered_rows()
+            .filter(|(number, _)| numbers.is_empty() || numbers.contains(number))
+            .collect();
+        if rows.is_empty() {
+            continue;
+        }
+        succeed(Command::new(root().join("xtask/src/defects/install.sh")).arg(&servers).arg(suite.name))?;
+        for &column in columns {
+            for &(number, row) in &rows {
+                let cell = Cell::new(&servers, number, column);
+                if cell.read().is_none() {
+                    cell.measure(&program, suite, row)?;
+                }
             }
         }
+        write_section(&servers, suite)?;
     }
-    write_page(&servers)
+    Ok(())
 }
 
 fn build_program() -> Result<PathBuf> {
@@ -62,15 +77,16 @@ fn build_program() -> Result<PathBuf> {
     Ok(root().join("target/release/rumormill"))
 }
 
-fn write_page(servers: &Path) -> Result<()> {
+fn write_section(servers: &Path, suite: &Suite) -> Result<()> {
     let read = |number, column| Cell::new(servers, number, column).read();
-    let tables = table::format(read);
+    let tables = table::format(suite, read);
     if tables.contains(table::NOT_MEASURED) {
-        println!("{tables}\n{PAGE} stays as it is until all cells are measured");
+        println!("{tables}\nThis section of {PAGE} stays as it is until all its cells are measured");
         return Ok(());
     }
     let page = std::fs::read_to_string(root().join(PAGE))?;
-    Ok(std::fs::write(root().join(PAGE), section::replace_output_of(&page, "cargo xtask defects", &tables))?)
+    let command = format!("cargo xtask defects # {}", suite.name);
+    Ok(std::fs::write(root().join(PAGE), section::replace_output_of(&page, &command, &tables))?)
 }
 
 fn succeed(command: &mut Command) -> Result<()> {

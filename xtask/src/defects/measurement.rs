@@ -8,20 +8,17 @@ use std::process::Command;
 use serde::{Deserialize, Serialize};
 
 use super::process_tree::run_with_cpu_limit;
-use super::rows::{ROWS, Row, Variant};
+use super::row::Row;
+use super::suite::Suite;
 use super::{Column, Result, succeed};
 use crate::root;
 
-/// CPU time of a cell, in seconds.
-const CPU_SECONDS: f64 = 300.0;
-
 /// The real time is never reached. Without a date, the runs would change with the day.
-const OPTIONS: &str = "--for 24h --jobs 1 --start-date 2030-01-01 --json";
+const OPTIONS: &str = "--budget 0s --for 24h --jobs 1 --start-date 2030-01-01 --json";
 
 /// Number of commands that stop at their first failure. A hunt calibrates anew in each, so the next one uses all time that is left.
 const FAIL_FAST_COMMANDS: usize = 2;
 
-const HUNT: &str = "hunt --budget 0s";
 const RESULT: &str = "result.json";
 
 /// The result of a cell.
@@ -38,7 +35,6 @@ pub(super) struct Measurement {
 
 /// A column of a row. Its commands run in a copy of examples/servers, where their reports and saved failures stay.
 pub(super) struct Cell<'a> {
-    row: &'static Row,
     column: Column,
     servers: &'a Path,
     folder: PathBuf,
@@ -47,18 +43,17 @@ pub(super) struct Cell<'a> {
 impl Cell<'_> {
     pub(super) fn new(servers: &Path, number: usize, column: Column) -> Cell<'_> {
         let folder = servers.join(format!("results/{number}-{column:?}").to_lowercase());
-        Cell { row: &ROWS[number - 1], column, servers, folder }
+        Cell { column, servers, folder }
     }
 
     pub(super) fn read(&self) -> Option<Measurement> {
         serde_json::from_slice(&std::fs::read(self.folder.join(RESULT)).ok()?).ok()
     }
 
-    pub(super) fn measure(&self, program: &Path) -> Result<()> {
-        let (command, variant, first_step) = match (self.column, &self.row.control) {
-            (Column::Hunt, _) => (HUNT, &self.row.failing, 0),
-            (Column::Swarm, _) => ("test --nemesis swarm", &self.row.failing, 0),
-            (Column::Control, Some(control)) => (HUNT, control, FAIL_FAST_COMMANDS),
+    pub(super) fn measure(&self, program: &Path, suite: &Suite, row: &Row) -> Result<()> {
+        let (variant, first_step) = match (self.column, &row.control) {
+            (Column::Hunt, _) => (&row.failing, 0),
+            (Column::Control, Some(control)) => (control, FAIL_FAST_COMMANDS),
             (Column::Control, None) => return Ok(()),
         };
         if self.folder.exists() {
@@ -66,11 +61,16 @@ impl Cell<'_> {
         }
         std::fs::create_dir_all(&self.folder)?;
         succeed(Command::new("cp").arg("-R").arg(root().join("examples/servers/.")).arg(&self.folder))?;
+        let command = format!(
+            "{} \"$0\" hunt --system {} {} {}",
+            variant.variables, row.system, suite.options, variant.options
+        );
         let mut result = Measurement::default();
         for step in first_step..=FAIL_FAST_COMMANDS {
             let stop = if step < FAIL_FAST_COMMANDS { "--fail-fast" } else { "" };
-            self.search(program, &format!("{command} {stop}"), variant, &mut result)?;
-            if result.cpu_seconds >= CPU_SECONDS || result.problems.iter().any(|it| self.row.is_published(it))
+            self.search(program, &format!("{command} {stop}"), suite.cpu_seconds, &mut result)?;
+            if result.cpu_seconds >= suite.cpu_seconds
+                || result.problems.iter().any(|it| row.is_published(it))
             {
                 break;
             }
@@ -84,24 +84,21 @@ impl Cell<'_> {
         &self,
         program: &Path,
         command: &str,
-        variant: &Variant,
+        limit_seconds: f64,
         result: &mut Measurement,
     ) -> Result<()> {
-        let (Variant { variables, options, .. }, system, seed) = (variant, self.row.system, result.runs);
-        let line = format!(
-            "exec env {variables} \"$0\" {command} --system {system} {options} {OPTIONS} --seed {seed} --junit from-{seed}.xml"
-        );
+        let seed = result.runs;
+        let line = format!("exec env {command} {OPTIONS} --seed {seed} --junit from-{seed}.xml");
         let [json, junit] = ["json", "xml"].map(|ending| self.folder.join(format!("from-{seed}.{ending}")));
         let mut shell = Command::new("sh");
         shell.args(["-c", &line]).arg(program).env("SERVERS", self.servers).current_dir(&self.folder);
-        let seconds_left = CPU_SECONDS - result.cpu_seconds;
+        let seconds_left = limit_seconds - result.cpu_seconds;
         result.cpu_seconds += run_with_cpu_limit(shell.stdout(File::create(&json)?), seconds_left)?;
         let report: serde_json::Value = serde_json::from_slice(&std::fs::read(json)?).unwrap_or_default();
-        // `test` prints no report if the time ends during its first seed.
-        let runs = report["runs"].as_u64().or((result.cpu_seconds >= CPU_SECONDS).then_some(0));
+        // There may be no report if the time ends before the first run does.
+        let runs = report["runs"].as_u64().or((result.cpu_seconds >= limit_seconds).then_some(0));
         result.runs += runs.ok_or(format!("{line}: there is no report"))?;
         result.unknown += report["unknown"].as_u64().unwrap_or(0);
-        // Only JUnit has the kinds of problems for both commands.
         let junit = std::fs::read_to_string(junit)?;
         let failures = junit.split("<failure ").skip(1);
         let kinds = failures.filter_map(|failure| failure.split_once(" type=\"")?.1.split('"').next());

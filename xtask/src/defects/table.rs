@@ -2,32 +2,32 @@
 
 use super::Column;
 use super::measurement::Measurement;
-use super::rows::{Kind, ROWS, Row, Variant};
+use super::row::{Kind, Row, Variant};
+use super::suite::Suite;
 
-const RESULTS: &str = "| | failure | kind | fails | `hunt` | `swarm` | control | its hunt |\n|---|---|---|---|---|---|---|---|\n";
-const INPUTS: &str = "\n## The files\n\nThey are in `examples/servers`. `SERVERS` is the checkout's `target/servers`.\n\n\
-                      | | file | fails with | control | added with knowledge of the failure |\n|---|---|---|---|---|\n";
+const RESULTS: &str =
+    "| | failure | kind | fails | `hunt` | control | its hunt |\n|---|---|---|---|---|---|---|\n";
+const INPUTS: &str =
+    "\n| | file | fails with | control | added with knowledge of the failure |\n|---|---|---|---|---|\n";
 
 pub(super) const NOT_MEASURED: &str = "not measured";
 
 /// `read` returns the result for the number of a row and a column.
-pub(super) fn format(read: impl Fn(usize, Column) -> Option<Measurement>) -> String {
-    let (mut results, mut inputs) = (RESULTS.to_owned(), INPUTS.to_owned());
-    for (number, row) in (1..).zip(&ROWS) {
+pub(super) fn format(suite: &Suite, read: impl Fn(usize, Column) -> Option<Measurement>) -> String {
+    let mut results = RESULTS.to_owned();
+    let mut inputs = INPUTS.to_owned();
+    for (number, row) in suite.numbered_rows() {
         let Row { title, source, system, failing, control, knowledge, .. } = row;
         let kind = match row.kind {
             Kind::FixedDefect => "fixed defect",
             Kind::Reported => "reported",
             Kind::Documented => "documented",
         };
-        let [hunt, swarm] = [Column::Hunt, Column::Swarm]
-            .map(|column| read(number, column).map_or(NOT_MEASURED.to_owned(), |it| format_search(row, &it)));
+        let hunt = read(number, Column::Hunt).map_or(NOT_MEASURED.to_owned(), |it| format_search(row, &it));
         let verdict = read(number, Column::Control).map_or(NOT_MEASURED.to_owned(), |it| format_control(&it));
         let cells = control.as_ref().map_or("none |".to_owned(), |it| format!("{} | {verdict}", it.name));
-        results += &format!(
-            "| {number} | [{title}]({source}) | {kind} | {} | {hunt} | {swarm} | {cells} |\n",
-            failing.name
-        );
+        results +=
+            &format!("| {number} | [{title}]({source}) | {kind} | {} | {hunt} | {cells} |\n", failing.name);
         let [failing, control] =
             [Some(failing), control.as_ref()].map(|it| it.map(format_variant).unwrap_or_default());
         inputs += &format!("| {number} | `{system}` | {failing} | {control} | {knowledge} |\n");
@@ -48,7 +48,8 @@ fn format_search(row: &Row, measurement: &Measurement) -> String {
 }
 
 fn format_control(measurement: &Measurement) -> String {
-    let (runs, problems) = (format_runs(measurement), &measurement.problems);
+    let runs = format_runs(measurement);
+    let problems = &measurement.problems;
     if problems.is_empty() {
         format!("no failure in {runs}")
     } else {

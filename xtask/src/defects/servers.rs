@@ -1,51 +1,6 @@
-//! The published failures, each with its system file, the version or setting that fails, and its control.
+//! Published failures of databases, coordination services and stores.
 
-/// How the makers of a server regard a failure.
-pub(super) enum Kind {
-    FixedDefect,
-    /// Users have reported it, and no fixed version was tried.
-    Reported,
-    /// The server's manual describes the behaviour.
-    Documented,
-}
-
-/// A published failure.
-pub(super) struct Row {
-    pub(super) title: &'static str,
-    pub(super) source: &'static str,
-    pub(super) kind: Kind,
-    /// A file in examples/servers.
-    pub(super) system: &'static str,
-    pub(super) failing: Variant,
-    pub(super) control: Option<Variant>,
-    /// The kinds of problems by which the failure shows, as reports name them.
-    problems: &'static [&'static str],
-    /// What the files have because the failure is known.
-    pub(super) knowledge: &'static str,
-}
-
-impl Row {
-    pub(super) fn is_published(&self, problem: &str) -> bool {
-        self.problems.contains(&problem)
-    }
-}
-
-/// A version or a setting of a server.
-pub(super) struct Variant {
-    pub(super) name: &'static str,
-    /// Assignments before the command.
-    pub(super) variables: &'static str,
-    /// Options at the end of the command.
-    pub(super) options: &'static str,
-}
-
-const fn version(name: &'static str, variables: &'static str) -> Variant {
-    Variant { name, variables, options: "" }
-}
-
-const fn setting(name: &'static str, options: &'static str) -> Variant {
-    Variant { name, variables: "", options }
-}
+use super::row::{Kind, Row, Variant, setting, version};
 
 const LOST: &[&str] = &["value lost", "value vanished"];
 const STALE: &[&str] = &["not linearizable"];
