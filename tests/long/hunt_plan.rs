@@ -161,6 +161,7 @@ fn a_node_that_never_resends_fails_within_a_few_seeds() {
 fn a_run_that_outlasts_the_time_of_a_hunt_is_abandoned() {
     // In the stress run of seed 2, a client starts programs for an hour of virtual time.
     let clients = r#"[clients]
+        count = 2
         timeout = '1h'
         run = 'while read -r r; do case $r in *160*) while sleep 0.001; do :; done;; esac; echo {}; done'
         requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f'''"#;
