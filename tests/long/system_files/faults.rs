@@ -112,7 +112,7 @@ fn clocks_step_only_on_request_and_a_pass_says_so() {
         &["not tried", "clock-step", "--nemesis all", "--disk=strict"],
     );
     let hunt = "hunt --seeds 0..16 --fail-fast --budget 0s";
-    assert_says(&run(&workspace, &format!("{hunt} --nemesis all")), 1, &["wrong clocks"]);
+    assert_says(&run(&workspace, &format!("{hunt} --nemesis all")), 1, &["clock steps"]);
     let with_key = system(&format!("{role}[faults]\nkinds = ['all']")).unwrap();
-    assert_says(&run(&with_key, hunt), 1, &["wrong clocks"]);
+    assert_says(&run(&with_key, hunt), 1, &["clock steps"]);
 }
