@@ -13,7 +13,7 @@ use crate::root;
 
 mod libraries;
 mod measurement;
-mod process_tree;
+pub(crate) mod process_tree;
 mod row;
 mod servers;
 mod suite;
@@ -22,7 +22,7 @@ mod table;
 use measurement::Cell;
 use suite::{SUITES, Suite};
 
-type Result<T> = std::result::Result<T, Box<dyn Error>>;
+pub(crate) type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 const PAGE: &str = "docs/measurements/defects.md";
 
@@ -89,7 +89,7 @@ fn write_section(servers: &Path, suite: &Suite) -> Result<()> {
     Ok(std::fs::write(root().join(PAGE), section::replace_output_of(&page, &command, &tables))?)
 }
 
-fn succeed(command: &mut Command) -> Result<()> {
+pub(crate) fn succeed(command: &mut Command) -> Result<()> {
     let status = command.status()?;
     if status.success() { Ok(()) } else { Err(format!("{command:?} ended with {status}").into()) }
 }

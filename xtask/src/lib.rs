@@ -9,6 +9,7 @@ pub mod gate;
 #[expect(dead_code, unused_imports, clippy::unwrap_used, reason = "its tests are run elsewhere")]
 mod liars;
 pub mod pages;
+pub mod search;
 #[path = "../../tests/it/support.rs"]
 #[expect(dead_code, clippy::unwrap_used, reason = "tests need more of it")]
 mod support;

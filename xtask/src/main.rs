@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::Parser;
 use xtask::pages::{Page, Scale};
-use xtask::{defects, fuzz, gate, root};
+use xtask::{defects, fuzz, gate, root, search};
 
 /// Tasks of rumormill's maintainers.
 #[derive(Parser)]
@@ -34,6 +34,18 @@ enum Task {
         /// Measure this program instead of a release build.
         #[arg(long)]
         program: Option<PathBuf>,
+    },
+    /// Measure the CPU time until a hunt finds each planted bug, and print the table of docs/measurements/search.md (needs cc).
+    Search {
+        /// The builds of rumormill to measure in turns. The last also hunts the correct programs.
+        #[arg(required = true)]
+        programs: Vec<PathBuf>,
+        /// Measure only these bugs; `none` stands for the correct programs.
+        #[arg(long, value_delimiter = ',')]
+        bugs: Vec<String>,
+        /// The CPU time after which a hunt counts as a miss.
+        #[arg(long, default_value_t = 15)]
+        seconds: u32,
     },
     /// Feed generated input to the program until it panics or writes wrong output.
     Fuzz {
@@ -80,6 +92,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         }
         Task::Defects { rows, columns, program } => {
             defects::run(&rows, &columns, program).map(|()| ExitCode::SUCCESS)
+        }
+        Task::Search { programs, bugs, seconds } => {
+            search::run(&programs, &bugs, seconds.into()).map(|()| ExitCode::SUCCESS)
         }
         Task::Fuzz { target, seconds, first_seed } => {
             Ok(fuzz::run(&target, Duration::from_secs(seconds), first_seed))

@@ -6,7 +6,7 @@ use super::Result;
 
 /// Runs a command, and sends it SIGINT when it has used `limit_seconds`. Returns the seconds that it has used.
 #[cfg(target_os = "linux")]
-pub(super) fn run_with_cpu_limit(command: &mut Command, limit_seconds: f64) -> Result<f64> {
+pub(crate) fn run_with_cpu_limit(command: &mut Command, limit_seconds: f64) -> Result<f64> {
     use rustix::process::{Pid, Signal, WaitOptions, getpid, kill_process, set_child_subreaper, wait};
 
     // Processes that outlive their parent become children of this one, so that their time counts, too.
@@ -25,7 +25,7 @@ pub(super) fn run_with_cpu_limit(command: &mut Command, limit_seconds: f64) -> R
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(super) fn run_with_cpu_limit(_: &mut Command, _: f64) -> Result<f64> {
+pub(crate) fn run_with_cpu_limit(_: &mut Command, _: f64) -> Result<f64> {
     Err("servers run only on Linux".into())
 }
 

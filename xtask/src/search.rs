@@ -1,0 +1,163 @@
+//! The small benchmark of the search: the CPU time until a hunt finds each bug that is planted in `tests/fixtures/planted`.
+//!
+//! The builds take turns for each seed, so that the load of the machine affects them alike.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::defects::process_tree::run_with_cpu_limit;
+use crate::defects::{Result, succeed};
+use crate::root;
+
+/// The seeds at which hunts begin. The last is in the middle of the plan's cycle, so it lacks the short runs at the start.
+const FIRST_SEEDS: [u64; 3] = [0, 1_000, 2_037];
+
+/// The value of `$BUG` with which a program is correct.
+const NO_BUG: &str = "none";
+
+/// A program in C, with the options of its hunt and the values of `$BUG`.
+struct Fixture {
+    name: &'static str,
+    options: &'static str,
+    bugs: &'static [&'static str],
+}
+
+const FIXTURES: [Fixture; 3] = [
+    Fixture {
+        name: "service",
+        options: "--system service.toml",
+        bugs: &[
+            "no-sync",
+            "compaction",
+            "recovery",
+            "claim",
+            "check-then-put",
+            "blind-retry",
+            "sigterm",
+            "short-read",
+        ],
+    },
+    Fixture {
+        name: "raft",
+        options: "--system raft.toml",
+        bugs: &["stale-leader", "no-term-check", "follower-no-sync", "vote-by-term", "vote-by-length"],
+    },
+    Fixture {
+        name: "counter",
+        options: "-w g-counter --bin ./counter --virtual --node-count 3",
+        bugs: &["no-resend"],
+    },
+];
+
+struct Benchmark {
+    folder: PathBuf,
+    limit_seconds: f64,
+}
+
+/// Prints a table with a column for each program. An empty list of bugs means all, and the correct programs.
+///
+/// # Errors
+/// If a fixture does not compile, a hunt ends without a report, or the last build fails a correct program.
+pub fn run(programs: &[PathBuf], bugs: &[String], limit_seconds: f64) -> Result<()> {
+    let is_known = |bug: &str| bug == NO_BUG || FIXTURES.iter().any(|fixture| fixture.bugs.contains(&bug));
+    if let Some(bug) = bugs.iter().find(|bug| !is_known(bug)) {
+        return Err(format!("there is no bug `{bug}`; docs/measurements/search.md lists them").into());
+    }
+    let is_chosen = |bug: &str| bugs.is_empty() || bugs.iter().any(|chosen| chosen == bug);
+    let benchmark = Benchmark { folder: compile_fixtures()?, limit_seconds };
+
+    let names = Vec::from_iter(programs.iter().map(|program| program.display().to_string()));
+    println!("| program | bug | {} |\n|---|---|{}", names.join(" | "), "---|".repeat(names.len()));
+    let mut columns = vec![Vec::new(); programs.len()];
+    for fixture in &FIXTURES {
+        for bug in fixture.bugs.iter().filter(|bug| is_chosen(bug)) {
+            for seed in FIRST_SEEDS {
+                for (program, column) in programs.iter().zip(&mut columns) {
+                    column.push(benchmark.hunt(program, fixture, bug, seed)?);
+                }
+            }
+            print_row(fixture.name, bug, &columns, |column| {
+                format_times(&column[column.len() - FIRST_SEEDS.len()..])
+            });
+        }
+        if let Some(program) = programs.last()
+            && is_chosen(NO_BUG)
+            && benchmark.hunt(program, fixture, NO_BUG, FIRST_SEEDS[0])?.is_some()
+        {
+            return Err(
+                format!("the correct {} fails; see {}", fixture.name, benchmark.folder.display()).into()
+            );
+        }
+    }
+    print_row("all", "found", &columns, |column| {
+        format!("{} of {}", column.iter().flatten().count(), column.len())
+    });
+    print_row("all", "median", &columns, |column| format_times(&[find_median(column)]));
+    Ok(())
+}
+
+/// Returns a new folder with the programs and their system files.
+fn compile_fixtures() -> Result<PathBuf> {
+    let folder = root().join("target/search");
+    if folder.exists() {
+        std::fs::remove_dir_all(&folder)?;
+    }
+    std::fs::create_dir_all(&folder)?;
+    for file in std::fs::read_dir(root().join("tests/fixtures/planted"))? {
+        let file = file?;
+        std::fs::copy(file.path(), folder.join(file.file_name()))?;
+    }
+    for Fixture { name, .. } in FIXTURES {
+        succeed(Command::new("cc").args(["-o", name, &format!("{name}.c")]).current_dir(&folder))?;
+    }
+    Ok(folder)
+}
+
+impl Benchmark {
+    /// Returns the CPU seconds until the first failure, or `None` if there is none within the limit.
+    fn hunt(&self, program: &Path, fixture: &Fixture, bug: &str, seed: u64) -> Result<Option<f64>> {
+        let report = self.folder.join("report.json");
+        let log = self.folder.join("stderr.txt");
+        let mut command = Command::new(std::path::absolute(program)?);
+        command
+            .args("hunt --fail-fast --budget 0s --jobs 1 --for 1h --start-date 2030-01-01 --json".split(' '))
+            .args(fixture.options.split(' '))
+            .args(["--seed", &seed.to_string(), "--env", &format!("BUG={bug}")])
+            .current_dir(&self.folder)
+            .stdout(File::create(&report)?)
+            .stderr(File::create(&log)?);
+        let seconds = run_with_cpu_limit(&mut command, self.limit_seconds)
+            .map_err(|error| format!("{}: {error}", program.display()))?;
+
+        let result: Value = serde_json::from_slice(&std::fs::read(report)?)
+            .map_err(|_| format!("{command:?} has printed no report; see {}", log.display()))?;
+        Ok((result["verdict"] == "fail").then_some(seconds))
+    }
+}
+
+/// Returns the upper median. A miss counts as longer than any time.
+fn find_median(times: &[Option<f64>]) -> Option<f64> {
+    let mut found = Vec::from_iter(times.iter().flatten().copied());
+    found.sort_by(f64::total_cmp);
+    found.get(times.len() / 2).copied()
+}
+
+fn format_times(times: &[Option<f64>]) -> String {
+    let texts = times.iter().map(|time| time.map_or("miss".to_owned(), |seconds| format!("{seconds:.1}")));
+    Vec::from_iter(texts).join(", ")
+}
+
+fn print_row(
+    program: &str,
+    bug: &str,
+    columns: &[Vec<Option<f64>>],
+    format: impl Fn(&[Option<f64>]) -> String,
+) {
+    println!(
+        "| {program} | {bug} | {} |",
+        Vec::from_iter(columns.iter().map(|column| format(column))).join(" | ")
+    );
+}
