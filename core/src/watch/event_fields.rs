@@ -116,7 +116,7 @@ impl From<PacketHost> for Endpoint {
         match host {
             PacketHost::Node(node) => Endpoint::Node(node),
             PacketHost::Client(client) => Endpoint::Client(client),
-            PacketHost::Checks => Endpoint::Checks,
+            _ => Endpoint::Checks,
         }
     }
 }

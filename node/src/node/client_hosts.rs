@@ -99,6 +99,7 @@ pub struct HostedPacket<M> {
 
 /// The sender or the receiver of a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
 pub enum PacketHost {
     /// A node.
     Node(NodeId),

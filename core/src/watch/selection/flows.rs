@@ -84,9 +84,11 @@ impl<'a> Flows<'a> {
         };
         let is_tier = |call: &Call<'_>| match (call.protocol, call.caller) {
             (Protocol::Sql, _) => true,
-            (Protocol::Binary | Protocol::Tls, _) | (_, PacketHost::Client(_) | PacketHost::Checks) => false,
-            (Protocol::Redis | Protocol::Http | Protocol::Text, PacketHost::Node(_)) => {
-                call.request.is_some() && !are_peers(call.caller, call.callee)
+            (Protocol::Binary | Protocol::Tls, _) => false,
+            (Protocol::Redis | Protocol::Http | Protocol::Text, caller) => {
+                matches!(caller, PacketHost::Node(_))
+                    && call.request.is_some()
+                    && !are_peers(call.caller, call.callee)
             }
         };
         let requests =
@@ -119,7 +121,7 @@ fn to_lane(host: PacketHost) -> NodeId {
     match host {
         PacketHost::Node(node) => node,
         PacketHost::Client(_) => CLIENT_LANE,
-        PacketHost::Checks => CHECK_LANE,
+        _ => CHECK_LANE,
     }
 }
 

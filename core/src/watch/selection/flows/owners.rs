@@ -166,7 +166,7 @@ impl<'a> Finder<'_, 'a> {
         let owner = match call.caller {
             PacketHost::Node(node) => self.add_to_task(node, index, purpose),
             PacketHost::Client(client) => self.find_root(self.find_request(client, call.first.sent)),
-            PacketHost::Checks => self.find_root(Source::Checks),
+            _ => self.find_root(Source::Checks),
         };
         self.flows[owner.flow].calls.push(index);
         self.owners.push(owner);
