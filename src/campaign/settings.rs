@@ -135,7 +135,7 @@ impl NodeKind {
         self.servers().filter(|deployment| deployment.file.is_some())
     }
 
-    pub(super) fn has_client_programs(self) -> bool {
+    pub(crate) fn has_client_programs(self) -> bool {
         self.servers().is_some_and(|deployment| deployment.clients.exist())
     }
 }

@@ -264,6 +264,10 @@ impl Args {
         if settings.nodes.has_disks() && model != Some(DiskModel::Strict) {
             facts.push("the strict disk (--disk=strict)".to_owned());
         }
+        let has_fixed_load = settings.load.time_limit.is_some() || !settings.replaced_keys.is_empty();
+        if has_fixed_load && settings.nodes.has_client_programs() {
+            facts.push("a fault at every step (leave out --time-limit and --set)".to_owned());
+        }
         join_facts(facts)
     }
 

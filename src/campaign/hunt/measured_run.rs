@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use rumormill_core::internal::{ExplicitRecorder, Steering};
+use rumormill_core::internal::{ExplicitRecorder, Steering, WarningTopic};
 
 use super::deadline::Deadline;
 use crate::base::id::NodeId;
@@ -53,7 +53,14 @@ impl MeasuredRun {
         if run.is_too_small
             && let Some(larger) = plan.to_larger_run(subject.protocol, seed)
         {
-            run = make(larger);
+            let replaced = std::mem::replace(&mut run, make(larger));
+            // What the nodes did in the smaller run may still point to a bug.
+            for warning in replaced.outcome.warnings {
+                let is_new = run.outcome.warnings.iter().all(|known| known.kind != warning.kind);
+                if is_new && warning.kind.topic == WarningTopic::Nodes {
+                    run.outcome.warnings.push(warning);
+                }
+            }
         }
 
         if run.strategy == Strategy::Stress {
