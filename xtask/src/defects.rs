@@ -26,17 +26,19 @@ pub(crate) type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 const PAGE: &str = "docs/measurements/defects.md";
 
-/// A search that is made for each row.
+/// A measurement that is made for each row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Column {
     /// `hunt`, on the version or setting that fails.
     Hunt,
-    /// `hunt`, on the fixed version or the safe setting.
+    /// The run that this hunt has saved, on the fixed version or the safe setting.
+    Replay,
+    /// `hunt`, on the fixed version or the safe setting. The page does not show it, and it is measured only on request.
     Control,
 }
 
-/// Measures the missing cells of these rows and columns; an empty list means all. Then writes each section of
-/// the page that lacks no cell.
+/// Measures the missing cells of these rows and columns; an empty list means all that the page shows. Then writes
+/// each section of the page that lacks no cell.
 ///
 /// # Errors
 /// If a server cannot be installed, or a command ends without a report.
@@ -48,7 +50,7 @@ pub fn run(numbers: &[usize], columns: &[Column], program: Option<PathBuf>) -> R
     let servers = root().join("target/servers");
     std::fs::create_dir_all(&servers)?;
     let program = program.map_or_else(build_program, |path| Ok(path.canonicalize()?))?;
-    let columns = if columns.is_empty() { Column::value_variants() } else { columns };
+    let columns = if columns.is_empty() { &[Column::Hunt, Column::Replay] } else { columns };
 
     for suite in &SUITES {
         let rows: Vec<_> = suite

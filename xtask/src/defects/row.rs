@@ -1,5 +1,8 @@
 //! A published failure, with its system file, the version or setting that fails, and its control.
 
+/// The name of a control that differs only in its faults. Its replay has a kill in place of each crash.
+pub(super) const NO_POWER_LOSS: &str = "no power loss";
+
 /// How the makers of a server regard a failure.
 pub(super) enum Kind {
     FixedDefect,

@@ -1,6 +1,6 @@
 //! Published failures of databases, coordination services and stores.
 
-use super::row::{Kind, Row, Variant, setting, version};
+use super::row::{Kind, NO_POWER_LOSS, Row, Variant, setting, version};
 
 const LOST: &[&str] = &["value lost", "value vanished"];
 const STALE: &[&str] = &["not linearizable"];
@@ -57,7 +57,7 @@ pub(super) static ROWS: [Row; 16] = [
         system: "nats/rumormill.toml",
         failing: version("2.9.10", NATS_CLIENT),
         control: Some(Variant {
-            name: "no power loss",
+            name: NO_POWER_LOSS,
             variables: NATS_CLIENT,
             options: "--nemesis partition,pause,kill,kill-all,action",
         }),
@@ -132,7 +132,7 @@ pub(super) static ROWS: [Row; 16] = [
         system: "persist-queue/rumormill.toml",
         failing: version("1.0.0", PERSIST_QUEUE),
         control: Some(Variant {
-            name: "no power loss",
+            name: NO_POWER_LOSS,
             variables: PERSIST_QUEUE,
             options: "--nemesis pause,kill",
         }),

@@ -6,7 +6,7 @@ use super::row::{Kind, Row, Variant};
 use super::suite::Suite;
 
 const RESULTS: &str =
-    "| | failure | kind | fails | `hunt` | control | its hunt |\n|---|---|---|---|---|---|---|\n";
+    "| | failure | kind | fails | `hunt` | control | the same run |\n|---|---|---|---|---|---|---|\n";
 const INPUTS: &str =
     "\n| | file | fails with | control | added with knowledge of the failure |\n|---|---|---|---|---|\n";
 
@@ -24,7 +24,7 @@ pub(super) fn format(suite: &Suite, read: impl Fn(usize, Column) -> Option<Measu
             Kind::Documented => "documented",
         };
         let hunt = read(number, Column::Hunt).map_or(NOT_MEASURED.to_owned(), |it| format_search(row, &it));
-        let verdict = read(number, Column::Control).map_or(NOT_MEASURED.to_owned(), |it| format_control(&it));
+        let verdict = read(number, Column::Replay).map_or(NOT_MEASURED, |it| describe_replay(&it));
         let cells = control.as_ref().map_or("none |".to_owned(), |it| format!("{} | {verdict}", it.name));
         results +=
             &format!("| {number} | [{title}]({source}) | {kind} | {} | {hunt} | {cells} |\n", failing.name);
@@ -47,13 +47,12 @@ fn format_search(row: &Row, measurement: &Measurement) -> String {
     }
 }
 
-fn format_control(measurement: &Measurement) -> String {
-    let runs = format_runs(measurement);
-    let problems = &measurement.problems;
-    if problems.is_empty() {
-        format!("no failure in {runs}")
-    } else {
-        format!("**{}** in {runs}", Vec::from_iter(problems.iter().cloned()).join(", "))
+fn describe_replay(measurement: &Measurement) -> &'static str {
+    match measurement {
+        Measurement { runs: 0, .. } => "",
+        Measurement { unknown: 1.., .. } => "**has no verdict**",
+        Measurement { problems, .. } if problems.is_empty() => "passes",
+        Measurement { .. } => "**fails**",
     }
 }
 
