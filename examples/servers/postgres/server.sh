@@ -14,4 +14,7 @@ else
   # A power loss during a start can leave this file empty, and then PostgreSQL refuses to start.
   rm -f "$PGDATA/postmaster.pid"
 fi
+# After a crash, one syncfs is much faster than a sync of each file. The setting needs PostgreSQL 14.
+read -r version < "$PGDATA/PG_VERSION"
+[ "$version" -lt 14 ] || set -- --recovery_init_sync_method="${RECOVERY_SYNC:-fsync}" "$@"
 exec postgres -h 0.0.0.0 -k '' --shared_buffers=4MB --deadlock_timeout=20ms "$@"
