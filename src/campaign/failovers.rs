@@ -6,7 +6,7 @@
 use rumormill_core::internal::{CueFinder, FaultDriver, FaultScope};
 
 use super::steps::{TICK, scale};
-use crate::base::id::{NodeId, NodeSet};
+use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
@@ -62,9 +62,15 @@ impl FailoverSettings {
             delay,
         })
     }
+
+    /// Keeps the replicas that a run has. Returns `None` if it has drawn fewer than two.
+    pub(super) fn with_members(mut self, members: &Members) -> Option<FailoverSettings> {
+        self.replicas.retain(|node| members.iter().any(|member| member == *node));
+        (self.replicas.len() > 1).then_some(self)
+    }
 }
 
-pub(crate) struct FailoverDriver {
+pub(super) struct FailoverDriver {
     settings: FailoverSettings,
     scope: FaultScope,
     finder: CueFinder,

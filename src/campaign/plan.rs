@@ -3,15 +3,20 @@
 //! The [`rotation`] gives a seed its strategy and its size, and [`scenarios`] has the scenario of each size. The cost of a run is counted in
 //! requests and in starts of programs. Unlike CPU time and system calls, these do not depend on the machine.
 
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::{FaultScope, SharedDriver};
+use rumormill_core::internal::{FaultDriver, FaultScope, SharedDriver};
 
 use super::failovers::{FailoverDriver, FailoverSettings};
+use super::resumed_actions::ResumedActionDriver;
 use super::settings::NodeKind;
-use super::steps::{StepDriver, StepSettings};
-use crate::base::hash::stable_hash;
-use crate::base::time::Time;
+use super::step_coverage::StepFault;
+use super::steps::{StepDriver, StepSettings, scale};
+use super::unsynced_acks::UnsyncedAckDriver;
+use crate::base::hash::{IndexMap, stable_hash};
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::time::{Span, Time};
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
@@ -61,14 +66,19 @@ pub(super) struct PlannedRun {
 /// What chooses the faults of a run from its events.
 pub(super) enum Driver {
     Steps(Arc<Mutex<StepDriver>>),
-    Failovers(Arc<Mutex<FailoverDriver>>),
+    /// One that leaves the requests as they are, and has no results.
+    Faults(SharedDriver),
 }
 
 impl Driver {
+    fn of_faults(driver: impl FaultDriver + 'static) -> Driver {
+        Driver::Faults(Arc::new(Mutex::new(driver)))
+    }
+
     pub(super) fn to_shared(&self) -> SharedDriver {
         match self {
             Driver::Steps(driver) => Arc::clone(driver) as _,
-            Driver::Failovers(driver) => Arc::clone(driver) as _,
+            Driver::Faults(driver) => Arc::clone(driver),
         }
     }
 }
@@ -80,11 +90,19 @@ impl PlannedRun {
     }
 }
 
+fn to_fault_start(scenario: &Scenario) -> Time {
+    Time::ZERO + scenario.warmup + scenario.nemesis.as_ref().map(|nemesis| nemesis.delay).unwrap_or_default()
+}
+
+/// Returns the period for the faults of a driver. The last quarter of the load is left for the recovery.
+fn to_fault_period(scenario: &Scenario, time_limit: Span) -> Range<Time> {
+    let start = to_fault_start(scenario);
+    start..start.max(Time::ZERO + scenario.warmup + scale(time_limit, 0.75))
+}
+
 /// Returns faults that split the data of all connections until the load ends. They hide no other failure, and only a rare place may matter.
 fn split_all_connections(scenario: &Scenario, scope: &FaultScope) -> Vec<Fault> {
-    let at = Time::ZERO
-        + scenario.warmup
-        + scenario.nemesis.as_ref().map(|nemesis| nemesis.delay).unwrap_or_default();
+    let at = to_fault_start(scenario);
     let connections = scope.nodes.iter().filter_map(|node| scope.connections_of(node));
     connections.map(|connections| Fault { at, lasts: None, fault: FaultKind::Split(connections) }).collect()
 }
@@ -109,7 +127,8 @@ impl Plan {
         let mut run = PlannedRun::new(Scenario { seed, ..scenario.clone() });
         run.strategy = turn.strategy;
         run.max_restarts = self.limit_restarts(&run.scenario, turn.size);
-        if seed % 2 == 1 && turn.strategy != Strategy::LongOutage && run.scenario.nemesis.is_some() {
+        let has_own_opening = matches!(turn.strategy, Strategy::LongOutage | Strategy::ResumedActions);
+        if seed % 2 == 1 && !has_own_opening && run.scenario.nemesis.is_some() {
             run.scenario.faults.extend(self.opening.clone());
         }
 
@@ -135,6 +154,9 @@ impl Plan {
                 run.scenario.settle = run.scenario.settle + drawn.extra_settle;
                 run.drawn_count = drawn.faults.len();
                 run.scenario.faults.extend(drawn.faults);
+                if turn.strategy == Strategy::Swarm && swarm::has_restarts(turn.number) {
+                    run.driver = self.watch_acknowledgements(&run.scenario, &full_scope, *time_limit);
+                }
                 run.scenario.nemesis = None;
             }
             Strategy::Steps(tasks) => {
@@ -147,8 +169,21 @@ impl Plan {
             }
             Strategy::Failovers => {
                 let settings = self.failovers.clone().expect("only a plan with replicas has this strategy");
+                let Some(settings) = settings.with_members(&run.scenario.members()) else {
+                    return self.to_run_of_turn(protocol, seed, Turn { strategy: Strategy::Swarm, ..turn });
+                };
                 let driver = FailoverDriver::new(settings, &run.scenario, full_scope, *time_limit);
-                run.driver = Some(Driver::Failovers(Arc::new(Mutex::new(driver))));
+                run.driver = Some(Driver::of_faults(driver));
+                return run;
+            }
+            Strategy::ResumedActions => {
+                let to_outage = self.choose_outage(turn.number);
+                let roles = self.list_roles(&run.scenario, &full_scope);
+                let period = to_fault_period(scenario, *time_limit);
+                run.scenario.nemesis = None;
+                run.driver = Some(Driver::of_faults(ResumedActionDriver::new(
+                    seed, full_scope, &roles, to_outage, period,
+                )));
                 return run;
             }
         }
@@ -161,6 +196,41 @@ impl Plan {
             requests::place_around_faults(protocol, &mut run.scenario, *time_limit, load_end);
         }
         run
+    }
+
+    /// Returns `None` unless the nodes are servers, and the power of any number of them may fail.
+    fn watch_acknowledgements(
+        &self,
+        scenario: &Scenario,
+        scope: &FaultScope,
+        time_limit: Span,
+    ) -> Option<Driver> {
+        let may_crash_all = self.kinds.contains(&NemesisKind::CrashAll) || scope.nodes.iter().count() == 1;
+        if !self.kinds.contains(&NemesisKind::Crash) || !may_crash_all || self.nodes.servers().is_none() {
+            return None;
+        }
+        let interval = scenario.nemesis.as_ref()?.interval;
+        let period = to_fault_period(scenario, time_limit);
+        Some(Driver::of_faults(UnsyncedAckDriver::new(self.list_roles(scenario, scope), interval, period)))
+    }
+
+    /// Returns the nodes of each role that may go down. No list is empty.
+    fn list_roles(&self, scenario: &Scenario, scope: &FaultScope) -> Vec<Vec<NodeId>> {
+        let mut roles: IndexMap<_, Vec<NodeId>> = IndexMap::default();
+        for node in scenario.members().iter().filter(|node| scope.nodes.contains(*node)) {
+            roles.entry(self.nodes.system_file().map(|file| file.role_of(node).0)).or_default().push(node);
+        }
+        roles.into_values().collect()
+    }
+
+    /// Returns how a run interrupts actions. Most runs kill, because a power loss removes many leftovers.
+    fn choose_outage(&self, run_number: u64) -> fn(NodeSet) -> FaultKind {
+        let allows = |fault| self.steps.as_ref().is_some_and(|steps| steps.allows(fault));
+        if allows(StepFault::Crash) && (run_number % 3 == 2 || !allows(StepFault::Kill)) {
+            FaultKind::Crash
+        } else {
+            FaultKind::Kill
+        }
     }
 
     /// Returns how many restarts a run may have: a multiple of the starts that it has without faults. Nodes in Rust restart for free.

@@ -3,6 +3,7 @@
 //! A run first records the steps of each task without faults ([`trail`]), and lists the faults that apply to them ([`trials`]). The [`driver`]
 //! then repeats the task for each trial of its share ([`worklist`]), all in one boot. It sends the requests of the load one by one ([`sender`]).
 
+use super::step_coverage::StepFault;
 use crate::base::time::Span;
 use crate::deployment::Deployment;
 use crate::sim::fault::NemesisKind;
@@ -52,6 +53,16 @@ pub(super) struct StepSettings {
 }
 
 impl StepSettings {
+    pub(super) fn allows(&self, fault: StepFault) -> bool {
+        trials::list_faults(&self.kinds).contains(&fault)
+    }
+
+    /// Returns whether the hunt has actions, and may kill or crash their nodes.
+    pub(super) fn can_interrupt_actions(&self) -> bool {
+        self.kinds.contains(&NemesisKind::Action)
+            && (self.allows(StepFault::Kill) || self.allows(StepFault::Crash))
+    }
+
     /// Returns whether the hunt has such tasks, and a kind of fault for their steps.
     pub(super) fn applies_to(&self, tasks: Tasks) -> bool {
         let faults = trials::list_faults(&self.kinds);

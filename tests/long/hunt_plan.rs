@@ -112,9 +112,37 @@ fn restarts_and_actions_are_interrupted_at_their_steps() {
             return;
         };
         assert_says(
-            &hunt(&workspace, "--seed 5 --nemesis kill,action --budget 0s"),
+            &hunt(&workspace, "--seed 7 --nemesis kill,action --budget 0s"),
             1,
             &["torn", "action tidy: ", "restart of db: "],
+        );
+    }
+}
+
+#[test]
+fn an_interrupted_action_runs_again_on_the_same_node_and_a_restart_follows() {
+    let tidy = "actions.tidy = 'test -e half && exec touch reused; : >half; sync; sleep 0.01; rm half'";
+    let Some(workspace) = system("test -e reused && echo stale", &format!("logs.never = ['stale']\n{tidy}"))
+    else {
+        return;
+    };
+    let failure =
+        &hunt(&workspace, "--seed 2 --nemesis kill,action --budget 0s --json").json()["failures"][0];
+    assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 1, &["stale"]);
+}
+
+#[test]
+fn an_acknowledgement_without_a_sync_is_followed_by_a_power_loss() {
+    for (name, bug, seed) in [("service", "no-sync", 1), ("raft", "follower-no-sync", 7)] {
+        let Some(workspace) = planted(name) else { return };
+        let options = format!("--system {name}.toml --seed {seed} --start-date 2030-01-01 --budget 0s");
+        assert_eq!(hunt(&workspace, &options).code, 0);
+
+        let failure = &hunt(&workspace, &format!("{options} --env BUG={bug} --json")).json()["failures"][0];
+        assert_says(
+            &workspace.shell(failure["rerun"].as_str().unwrap()),
+            1,
+            &[failure["message"].as_str().unwrap()],
         );
     }
 }

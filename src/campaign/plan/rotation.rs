@@ -33,6 +33,8 @@ pub(crate) enum Strategy {
     Steps(Tasks),
     /// One replica after the other is taken away.
     Failovers,
+    /// Actions are interrupted, run again, and followed by restarts.
+    ResumedActions,
 }
 
 impl Strategy {
@@ -42,7 +44,7 @@ impl Strategy {
         match self {
             Steps(_) | DefaultKind => &[Reactive],
             Stress | SlowFaults | LongOutage => &[Swarm],
-            Nemesis | Reactive | Swarm | RequestedKind | Failovers => &[],
+            Nemesis | Reactive | Swarm | RequestedKind | Failovers | ResumedActions => &[],
         }
     }
 }
@@ -111,8 +113,20 @@ const ROUND: [(Strategy, Size); 25] = {
     ]
 };
 
-/// The places of a round after which a replicated system has a run of failovers.
-const FAILOVER_PLACES: [usize; 10] = [0, 1, 3, 4, 7, 10, 13, 16, 19, 22];
+/// The strategies that only some systems have, each with the places of a round after which it gets a run.
+const EXTRA_PLACES: [(Strategy, &[usize]); 2] =
+    [(Strategy::ResumedActions, &[1, 4, 8, 18]), (Strategy::Failovers, &[0, 1, 3, 4, 7, 10, 13, 16, 19, 22])];
+
+/// The places after which transactions get a large stress run. A cycle of conflicts needs no fault, but thousands of requests.
+const TRANSACTION_PLACES: [usize; 4] = [3, 5, 7, 11];
+
+/// The reasons for further runs of a strategy.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Emphasis {
+    /// The number of kinds that are drawn only on request.
+    pub(super) requested_count: usize,
+    pub(super) has_transactions: bool,
+}
 
 /// The place of a seed in the rotation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,16 +141,22 @@ pub(super) struct Turn {
 pub(super) struct Rotation(Vec<(Strategy, Size)>);
 
 impl Rotation {
-    /// Returns the rotation of the strategies that apply, with further runs for this many requested kinds.
-    pub(super) fn new(applies: impl Fn(Strategy) -> bool, requested_count: usize) -> Rotation {
+    /// Returns the rotation of the strategies that apply.
+    pub(super) fn new(applies: impl Fn(Strategy) -> bool, emphasis: Emphasis) -> Rotation {
+        let Emphasis { requested_count, has_transactions } = emphasis;
         let count_further =
             |places: usize| (places * requested_count * RUNS_PER_REQUESTED_KIND).div_ceil(ROUND.len());
         let mut round = Vec::new();
         for (index, (wanted, size)) in ROUND.into_iter().enumerate() {
             let mut candidates = std::iter::once(&wanted).chain(wanted.list_substitutes()).copied();
             round.push((candidates.find(|strategy| applies(*strategy)).unwrap_or(Strategy::Nemesis), size));
-            if applies(Strategy::Failovers) && FAILOVER_PLACES.contains(&index) {
-                round.push((Strategy::Failovers, Size::Medium));
+            for (strategy, places) in EXTRA_PLACES {
+                if applies(strategy) && places.contains(&index) {
+                    round.push((strategy, Size::Medium));
+                }
+            }
+            if has_transactions && applies(Strategy::Stress) && TRANSACTION_PLACES.contains(&index) {
+                round.push((Strategy::Stress, Size::Dense));
             }
             if applies(Strategy::RequestedKind) {
                 let count = count_further(index + 1) - count_further(index);
@@ -166,9 +186,13 @@ impl Rotation {
 mod tests {
     use super::*;
 
+    fn applies_to_a_service(strategy: Strategy) -> bool {
+        !matches!(strategy, Strategy::Failovers | Strategy::ResumedActions)
+    }
+
     #[test]
     fn each_cycle_begins_with_short_runs_and_ends_with_longer_ones() {
-        let rotation = Rotation::new(|strategy| strategy != Strategy::Failovers, 0);
+        let rotation = Rotation::new(applies_to_a_service, Emphasis::default());
         let is_short = |seed| rotation.turn_of(seed).size == Size::Short;
         assert!([0, 1, 2, 100, 101, 1_000_000_000].into_iter().all(is_short));
         assert!(!(50..100).any(is_short));
@@ -177,15 +201,28 @@ mod tests {
     #[test]
     fn each_requested_kind_has_a_run_among_the_first_twenty() {
         for kind_count in 1..=10 {
-            let rotation = Rotation::new(|strategy| strategy != Strategy::Failovers, kind_count);
+            let rotation = Rotation::new(
+                applies_to_a_service,
+                Emphasis { requested_count: kind_count, has_transactions: false },
+            );
             let seeds = (0..20).filter(|seed| rotation.turn_of(*seed).strategy == Strategy::RequestedKind);
             assert!((kind_count..=3 * kind_count).contains(&seeds.count()));
         }
     }
 
     #[test]
+    fn transactions_get_more_of_the_early_runs_for_stress() {
+        let count_stress = |has_transactions| {
+            let rotation =
+                Rotation::new(applies_to_a_service, Emphasis { requested_count: 0, has_transactions });
+            (0..12).filter(|seed| rotation.turn_of(*seed).strategy == Strategy::Stress).count()
+        };
+        assert_eq!([false, true].map(count_stress), [1, 4]);
+    }
+
+    #[test]
     fn the_runs_of_a_strategy_are_numbered_without_a_gap() {
-        let rotation = Rotation::new(|strategy| strategy == Strategy::Swarm, 0);
+        let rotation = Rotation::new(|strategy| strategy == Strategy::Swarm, Emphasis::default());
         let turns = (0..300).map(|seed| rotation.turn_of(seed));
         let numbers = turns.filter(|turn| turn.strategy == Strategy::Swarm).map(|turn| turn.number);
         assert!(numbers.take(100).eq(0..100));

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::rotation::{Rotation, Size, Strategy, Turn};
+use super::rotation::{Emphasis, Rotation, Size, Strategy, Turn};
 use super::{Plan, kinds, swarm};
 use crate::base::time::{Span, Time};
 use crate::campaign::failovers::FailoverSettings;
@@ -93,6 +93,7 @@ impl Scenarios {
             Strategy::Nemesis
             | Strategy::Reactive
             | Strategy::Swarm
+            | Strategy::ResumedActions
             | Strategy::DefaultKind
             | Strategy::RequestedKind => &self.usual[turn.size as usize],
             Strategy::Stress => &self.stress[usize::from(turn.size == Size::Dense)],
@@ -137,6 +138,13 @@ impl Plan {
         if !long_outages.is_empty() {
             kinds.retain(|kind| *kind != NemesisKind::LongOutage);
         }
+        let emphasis = Emphasis {
+            requested_count: swarm::list_requested(&kinds).len(),
+            has_transactions: largest
+                .scenario
+                .load_ranges
+                .is_some_and(|ranges| ranges.max_txn_length.is_some()),
+        };
         let stress = planner.choose_stress(&largest.scenario);
         let steps = planner.choose_steps(&largest.scenario, &kinds);
         let failovers = planner.choose_failovers(&largest.scenario, &kinds);
@@ -173,6 +181,9 @@ impl Plan {
             _ if kinds.contains(&NemesisKind::Churn) => false,
             Strategy::Swarm => true,
             Strategy::Failovers => failovers.is_some(),
+            Strategy::ResumedActions => steps.as_ref().is_some_and(|steps| {
+                steps.can_interrupt_actions() && steps.delay <= scale(planner.time_limit, 0.5)
+            }),
             // Without disks, restarts are cheap, and the nemesis also has swarms of many more faults.
             Strategy::Reactive => given.nodes.has_disks() && reactive.validation_error().is_none(),
             Strategy::DefaultKind => !swarm::list_subtle(&kinds).is_empty(),
@@ -184,7 +195,7 @@ impl Plan {
         let rotation = if kinds.is_empty() && !scenarios.long_outages.is_empty() {
             Rotation::of_one(Strategy::LongOutage)
         } else {
-            Rotation::new(applies, swarm::list_requested(&kinds).len())
+            Rotation::new(applies, emphasis)
         };
         let opening =
             opening.map(|fault| Fault { lasts: fault.lasts.min(Some(end.since(fault.at))), ..fault });

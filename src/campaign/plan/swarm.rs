@@ -65,7 +65,12 @@ fn take_in_turn(kinds: &[NemesisKind], number: u64) -> Option<NemesisKind> {
     Some(kinds[number.checked_rem(kinds.len() as u64)? as usize])
 }
 
-/// Returns the kinds of the swarm with this number. The last of each deal has no restarts, because these erase the damage of other faults.
+/// Returns whether the swarm with this number has restarts. The last of each deal has none, because they erase the damage of other faults.
+pub(super) fn has_restarts(number: u64) -> bool {
+    !(number + 1).is_multiple_of(SWARMS_PER_DEAL)
+}
+
+/// Returns the kinds of the swarm with this number.
 fn deal_kinds(kinds: &[NemesisKind], number: u64) -> Vec<NemesisKind> {
     let mut deck = kinds.to_vec();
     Key::new(number / SWARMS_PER_DEAL, "deal").stream().shuffle(&mut deck);
@@ -74,8 +79,15 @@ fn deal_kinds(kinds: &[NemesisKind], number: u64) -> Vec<NemesisKind> {
     let hand_count = SWARMS_PER_DEAL as usize;
     let place = (number % SWARMS_PER_DEAL) as usize;
     let mut hand = Vec::from_iter(cheap.into_iter().skip(place).step_by(hand_count));
-    if place + 1 < hand_count {
+    if has_restarts(number) {
         hand.extend(costly.into_iter().skip(place).step_by(hand_count - 1));
+        // A slow sync lengthens the time in which an outage does harm.
+        if kinds.contains(&NemesisKind::SlowSync)
+            && hand.iter().any(causes_restarts)
+            && !hand.contains(&NemesisKind::SlowSync)
+        {
+            hand.push(NemesisKind::SlowSync);
+        }
     }
     if hand.is_empty() { deck } else { hand }
 }
@@ -177,13 +189,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn three_swarms_have_each_kind_once_and_the_last_has_no_restarts() {
+    fn three_swarms_have_each_kind_and_the_last_has_no_restarts() {
         let mut all = DEFAULT_KINDS.to_vec();
         all.sort();
         for first in [0, 3, 300] {
             let hands = [0, 1, 2].map(|place| deal_kinds(&all, first + place));
             let mut dealt = hands.concat();
             dealt.sort();
+            dealt.dedup();
             assert_eq!(dealt, all);
             assert!(!hands[2].iter().any(causes_restarts));
         }
