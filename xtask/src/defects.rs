@@ -33,7 +33,7 @@ pub enum Column {
     Hunt,
     /// The run that this hunt has saved, on the fixed version or the safe setting.
     Replay,
-    /// `hunt`, on the fixed version or the safe setting. The page does not show it, and it is measured only on request.
+    /// `hunt`, on the fixed version or the safe setting. It is measured only on request, and its result is only printed.
     Control,
 }
 
