@@ -19,7 +19,7 @@ requests = """echo '{"type": "order", "number": 999}' #"""
 orders = "./service check"
 "#;
 
-/// Returns a folder in which small.json is what four candidates leave of 20 requests and a kill during the claim of the twelfth.
+/// Returns a folder in which small.json is what five candidates leave of 20 requests and a kill during the claim of the twelfth.
 fn shrink_lost_order() -> Option<Workspace> {
     if skip_without(&["cc"]) {
         return None;
@@ -38,7 +38,7 @@ fn shrink_lost_order() -> Option<Workspace> {
     });
     workspace.write("large.json", scenario.to_string());
     assert_says(
-        &run(&workspace, "shrink large.json --budget 4runs --out small.json"),
+        &run(&workspace, "shrink large.json --budget 5runs --out small.json"),
         0,
         &["an order is lost"],
     );
@@ -51,6 +51,21 @@ fn a_fault_follows_its_request_to_another_server_and_a_later_time() {
     let small: Value = serde_json::from_str(&workspace.read("small.json")).unwrap();
     assert_eq!(small["operations"].as_array().unwrap().len(), 1, "{small}");
     assert_eq!(small["faults"][0]["fault"], json!({"kill": ["app0"]}));
+}
+
+#[test]
+fn the_second_candidate_keeps_the_request_with_which_the_cited_client_connects() {
+    let text = r#"
+        [roles.disk]
+        [clients]
+        count = 4
+        requests = 'seq -f "{\"n\": %g}" 0 19 #'
+        run = 'read -r _; echo {}; while read -r r; do case $r in *15*) echo {\"stale\": 1};; *) echo {};; esac; done'
+        [checks]
+        fresh = '''! grep stale | sed 's/.*"id": *\([0-9]*\).*/a response is stale\ncite \1/' | grep .'''"#;
+    let Some(workspace) = system(text) else { return };
+    let output = run(&workspace, "test --time-limit 5 --shrink --budget 2runs");
+    assert_says(&output, 1, &["a response is stale", "to 3 requests"]);
 }
 
 #[test]

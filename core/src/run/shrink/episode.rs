@@ -11,7 +11,7 @@ use super::lists::targets_mut;
 use super::times::{cut_at, end_of, load_start, map_times, round_up, set_storm_end};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
-use crate::scenario::Scenario;
+use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::{Fault, FaultKind};
 
 /// Maximum time before the first request of an episode, and minimum time after its last one.
@@ -25,6 +25,8 @@ const MAX_UNCITED_FAULTS: usize = 2;
 pub(super) enum Extent {
     /// The suspected requests, and the faults while they were in flight; if none began then, the next fault.
     Narrow,
+    /// Also two earlier requests, which end before any fault begins. They open connections, so that the suspects take their original path.
+    Warm,
     /// Also the two requests before them, which may have opened connections or written data, the next kill and the next loss of power.
     Wide,
 }
@@ -53,13 +55,21 @@ impl Episode {
             kept.extend(list_sent_before(scenario, suspect_at).into_iter().take(2));
         }
 
-        let operations = Vec::from_iter(kept.into_iter().map(|index| operations[index].clone()));
+        let mut operations = Vec::from_iter(kept.into_iter().map(|index| operations[index].clone()));
         let first = operations.iter().map(|operation| operation.at).min()?;
-        let shift = first.since(load_start(scenario) + MARGIN);
+        let mut shift = first.since(load_start(scenario) + MARGIN);
         for fault in &mut faults {
             let at = fault.at.max(load_start(scenario) + shift);
             fault.lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
             fault.at = at;
+        }
+        if extent == Extent::Warm {
+            let client = operations.iter().find(|operation| operation.at == first)?.client;
+            for mut earlier in choose_warm_up(scenario, client, first)? {
+                shift = Span::from_nanos(shift.as_nanos().checked_sub(MARGIN.as_nanos())?);
+                earlier.at = load_start(scenario) + shift;
+                operations.insert(0, earlier);
+            }
         }
 
         let request_ends = operations.iter().map(|operation| operation.at + MARGIN);
@@ -141,6 +151,16 @@ fn list_sent_before(scenario: &Scenario, time: Time) -> Vec<usize> {
     let mut indices = Vec::from_iter((0..operations.len()).filter(|index| operations[*index].at < time));
     indices.sort_by_key(|index| std::cmp::Reverse(operations[*index].at));
     indices
+}
+
+/// Returns the last request of this client before a time, and the last one of another client, the later first. `None` if the client has none.
+fn choose_warm_up(scenario: &Scenario, client: u32, time: Time) -> Option<Vec<ExplicitOperation>> {
+    let operations = scenario.operations.as_deref()?;
+    let earlier = list_sent_before(scenario, time);
+    let own = earlier.iter().find(|index| operations[**index].client == client)?;
+    let other = earlier.iter().find(|index| operations[**index].client != client);
+    let chosen = earlier.iter().filter(|index| *index == own || Some(*index) == other);
+    Some(chosen.map(|index| operations[*index].clone()).collect())
 }
 
 fn select_faults(

@@ -1,7 +1,7 @@
 //! The order in which a round tries cuts and removes entries from lists. The settings follow.
 
 use super::cuts::Cut;
-use super::episode::Extent::{Narrow, Wide};
+use super::episode::Extent::{Narrow, Warm, Wide};
 use super::lists::Entries::{self, Cited, Uncited};
 use super::lists::Grain::{self, Coarse, Fine};
 use super::lists::List::{self, Deviations, Faults, Nodes, Operations};
@@ -63,6 +63,7 @@ const FOR_RUST_NODES: &[Step] = &[
 const FOR_PROGRAMS: &[Step] = &[
     Step::Cut(Cut::Aims),
     Step::Cut(Cut::Episode(Narrow)),
+    Step::Cut(Cut::Episode(Warm)),
     Step::Cut(Cut::Probe(Narrow)),
     Step::Cut(Cut::AimedEpisode(Narrow, 0)),
     Step::Cut(Cut::AimedEpisode(Narrow, 1)),
@@ -83,6 +84,7 @@ const FOR_PROGRAMS: &[Step] = &[
     remove(Faults, Uncited, Coarse),
     remove(Faults, Uncited, Fine),
     Step::Cut(Cut::Episode(Narrow)),
+    Step::Cut(Cut::Episode(Warm)),
     Step::Cut(Cut::Probe(Narrow)),
     Step::Cut(Cut::AimedEpisode(Narrow, 0)),
     Step::Cut(Cut::AimedEpisode(Narrow, 1)),
