@@ -5,6 +5,7 @@
 //! [`findings`] groups, saves and shrinks those that fail.
 
 mod calibration;
+mod client_pauses;
 pub(crate) mod difference;
 mod failovers;
 pub(crate) mod findings;

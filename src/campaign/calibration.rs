@@ -198,8 +198,16 @@ impl Calibration<'_> {
             system.draws_counts = false;
         }
 
+        let log = if scenario.faults.is_empty() && settings.nodes.has_client_programs() {
+            RequestLog::with_client_work()
+        } else {
+            RequestLog::default()
+        };
         let subject = self.hunt.subject;
-        self.hunt.interrupt.run_interruptible(move || MeasuredRun::of_trial(subject, &scenario))?.transpose()
+        self.hunt
+            .interrupt
+            .run_interruptible(move || MeasuredRun::of_trial(subject, &scenario, log))?
+            .transpose()
     }
 }
 

@@ -5,6 +5,7 @@ use std::ops::{Range, RangeInclusive};
 use rumormill_core::internal::describes_state;
 use serde::{Deserialize, Serialize};
 
+use super::client_pauses::ClientWork;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -113,9 +114,16 @@ pub(crate) struct RequestLog {
     pub(crate) has_syncs: bool,
     /// The senders and receivers of its messages.
     pub(crate) links: IndexSet<(NodeId, NodeId)>,
+    /// `None` unless it was asked for.
+    pub(crate) client_work: Option<ClientWork>,
 }
 
 impl RequestLog {
+    /// Returns a log that also watches the packets of client programs.
+    pub(crate) fn with_client_work() -> RequestLog {
+        RequestLog { client_work: Some(ClientWork::default()), ..RequestLog::default() }
+    }
+
     pub(crate) fn has_requests(&self) -> bool {
         !self.requests.is_empty()
     }
@@ -190,10 +198,18 @@ impl RequestLog {
 
 impl Observer for RequestLog {
     fn wants_logs(&self) -> bool {
-        false
+        self.client_work.is_some()
     }
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if let Some(work) = &mut self.client_work {
+            work.see(now, event);
+        }
+        // These are reported only on request, so they are no part of the cost.
+        if matches!(event, TraceEvent::Log(..) | TraceEvent::Packet { .. }) {
+            return;
+        }
+
         let activity = if self.open_count == 0 { &mut self.idle } else { &mut self.busy };
         let seconds = now.since(std::mem::replace(&mut self.latest_event, now)).as_secs_f64();
         self.open_seconds += seconds * self.open_count as f64;

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::{FaultDriver, FaultScope, SharedDriver};
 
+use super::client_pauses::{ClientPause, ClientPauseDriver};
 use super::failovers::{FailoverDriver, FailoverSettings};
 use super::resumed_actions::ResumedActionDriver;
 use super::settings::NodeKind;
@@ -50,6 +51,7 @@ pub(super) struct Plan {
     places_requests: bool,
     steps: Option<StepSettings>,
     failovers: Option<FailoverSettings>,
+    client_pause: Option<ClientPause>,
 }
 
 /// What a seed runs.
@@ -117,9 +119,10 @@ impl Plan {
         let larger = Turn { strategy: Strategy::Nemesis, size: Size::Dense, number: 0 };
         let count_requests = |turn| self.scenarios.get(turn).request_count;
         let turn = self.rotation.turn_of(seed);
-        // Failovers in a row may leave a system no time to serve, however many requests it gets.
-        (turn.strategy == Strategy::Failovers || count_requests(turn) < count_requests(larger))
-            .then(|| self.to_run_of_turn(protocol, seed, larger))
+        // Failovers or pauses in a row may leave a system no time to serve, however many requests it gets.
+        (matches!(turn.strategy, Strategy::Failovers | Strategy::ClientPauses)
+            || count_requests(turn) < count_requests(larger))
+        .then(|| self.to_run_of_turn(protocol, seed, larger))
     }
 
     fn to_run_of_turn(&self, protocol: &dyn Protocol, seed: u64, turn: Turn) -> PlannedRun {
@@ -127,7 +130,8 @@ impl Plan {
         let mut run = PlannedRun::new(Scenario { seed, ..scenario.clone() });
         run.strategy = turn.strategy;
         run.max_restarts = self.limit_restarts(&run.scenario, turn.size);
-        let has_own_opening = matches!(turn.strategy, Strategy::LongOutage | Strategy::ResumedActions);
+        let has_own_opening =
+            matches!(turn.strategy, Strategy::LongOutage | Strategy::ResumedActions | Strategy::ClientPauses);
         if seed % 2 == 1 && !has_own_opening && run.scenario.nemesis.is_some() {
             run.scenario.faults.extend(self.opening.clone());
         }
@@ -174,6 +178,13 @@ impl Plan {
                 };
                 let driver = FailoverDriver::new(settings, &run.scenario, full_scope, *time_limit);
                 run.driver = Some(Driver::of_faults(driver));
+                return run;
+            }
+            Strategy::ClientPauses => {
+                let pause = self.client_pause.expect("only a plan with working clients has this strategy");
+                let period = to_fault_period(scenario, *time_limit);
+                run.scenario.nemesis = None;
+                run.driver = Some(Driver::of_faults(ClientPauseDriver::new(pause, &run.scenario, period)));
                 return run;
             }
             Strategy::ResumedActions => {

@@ -43,6 +43,22 @@ fn a_correct_service_passes_with_all_steps_tried() {
 }
 
 #[test]
+fn a_response_is_reset_even_if_an_earlier_fault_has_closed_its_connection() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let text = r#"roles.db.run = 'python3 -S kept.py server'
+        clients = { run = 'python3 -S kept.py client', count = 3, requests = 'yes {} | head -40 #' }"#;
+    let workspace = Workspace::with("rumormill.toml", text);
+    workspace.write("kept.py", include_str!("../fixtures/kept_connection.py"));
+    for seed in [0, 100, 200] {
+        let output =
+            hunt(&workspace, &format!("--seed {seed} --nemesis reset,kill,crash --nemesis-interval 1"));
+        assert_says(&output, 0, &["1 of 1 message with resets"]);
+    }
+}
+
+#[test]
 fn a_failure_at_a_step_is_saved_as_plain_faults_and_requests() {
     let Some(workspace) = planted("service") else { return };
     let options = format!("{SERVICE} --seed 0 --env BUG=claim --json");
@@ -145,6 +161,20 @@ fn an_acknowledgement_without_a_sync_is_followed_by_a_power_loss() {
             &[failure["message"].as_str().unwrap()],
         );
     }
+}
+
+#[test]
+fn a_client_that_works_under_a_lease_is_paused_until_that_has_expired() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let workspace = Workspace::with("rumormill.toml", include_str!("../fixtures/lease/rumormill.toml"));
+    workspace.write("lease.py", include_str!("../fixtures/lease/lease.py"));
+    assert_says(&hunt(&workspace, "--seed 2"), 0, &["faults of one client"]);
+
+    let broken = hunt(&workspace, "--seed 2 --env BUG=unfenced --budget 0s");
+    assert_says(&broken, 1, &["acknowledged value", "with faults of one client"]);
+    assert_says(&workspace.shell(broken.row("next")), 1, &["acknowledged value"]);
 }
 
 #[test]

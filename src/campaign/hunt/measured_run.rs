@@ -75,8 +75,8 @@ impl MeasuredRun {
     pub(crate) fn of_trial(
         subject: Subject,
         scenario: &Scenario,
+        mut log: RequestLog,
     ) -> Result<(MeasuredRun, RequestLog), Failure> {
-        let mut log = RequestLog::default();
         let (run, summary) = measure(
             subject,
             PlannedRun::new(scenario.clone()),

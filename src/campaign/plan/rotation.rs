@@ -35,6 +35,8 @@ pub(crate) enum Strategy {
     Failovers,
     /// Actions are interrupted, run again, and followed by restarts.
     ResumedActions,
+    /// One client after the other is paused while it works on a write.
+    ClientPauses,
 }
 
 impl Strategy {
@@ -44,7 +46,7 @@ impl Strategy {
         match self {
             Steps(_) | DefaultKind => &[Reactive],
             Stress | SlowFaults | LongOutage => &[Swarm],
-            Nemesis | Reactive | Swarm | RequestedKind | Failovers | ResumedActions => &[],
+            Nemesis | Reactive | Swarm | RequestedKind | Failovers | ResumedActions | ClientPauses => &[],
         }
     }
 }
@@ -114,8 +116,11 @@ const ROUND: [(Strategy, Size); 25] = {
 };
 
 /// The strategies that only some systems have, each with the places of a round after which it gets a run.
-const EXTRA_PLACES: [(Strategy, &[usize]); 2] =
-    [(Strategy::ResumedActions, &[1, 4, 8, 18]), (Strategy::Failovers, &[0, 1, 3, 4, 7, 10, 13, 16, 19, 22])];
+const EXTRA_PLACES: [(Strategy, &[usize]); 3] = [
+    (Strategy::ClientPauses, &[1, 6, 14]),
+    (Strategy::ResumedActions, &[1, 4, 8, 18]),
+    (Strategy::Failovers, &[0, 1, 3, 4, 7, 10, 13, 16, 19, 22]),
+];
 
 /// The places after which transactions get a large stress run. A cycle of conflicts needs no fault, but thousands of requests.
 const TRANSACTION_PLACES: [usize; 4] = [3, 5, 7, 11];
@@ -187,7 +192,7 @@ mod tests {
     use super::*;
 
     fn applies_to_a_service(strategy: Strategy) -> bool {
-        !matches!(strategy, Strategy::Failovers | Strategy::ResumedActions)
+        !matches!(strategy, Strategy::Failovers | Strategy::ResumedActions | Strategy::ClientPauses)
     }
 
     #[test]

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use super::rotation::{Emphasis, Rotation, Size, Strategy, Turn};
 use super::{Plan, kinds, swarm};
 use crate::base::time::{Span, Time};
+use crate::campaign::client_pauses::ClientPause;
 use crate::campaign::failovers::FailoverSettings;
 use crate::campaign::hunt::Hunt;
 use crate::campaign::hunt_result::Calibrated;
@@ -40,6 +41,10 @@ const OUTAGE_RUN_REQUESTS: f64 = 60.0;
 
 /// How much the idle time of such a run may cost, as a multiple of the starts of a run. The shortest is made at any cost.
 const OUTAGE_RUN_COST: u64 = 4;
+
+/// The least and the greatest length of a run with paused clients, in pauses, and the number of its requests.
+const PAUSE_RUN_LENGTHS: [f64; 2] = [3.0, 6.0];
+const PAUSE_RUN_REQUESTS: f64 = 120.0;
 
 /// The number of requests of the smallest stress run, and of the largest.
 const STRESS_REQUESTS: [f64; 2] = [200.0, 1_600.0];
@@ -82,6 +87,7 @@ pub(super) struct Scenarios {
     stress: Vec<TimedScenario>,
     slow: Vec<TimedScenario>,
     failovers: Vec<TimedScenario>,
+    client_pauses: Vec<TimedScenario>,
     long_outages: Vec<TimedScenario>,
     /// One for each kind of tasks.
     steps: Vec<TimedScenario>,
@@ -99,6 +105,7 @@ impl Scenarios {
             Strategy::Stress => &self.stress[usize::from(turn.size == Size::Dense)],
             Strategy::SlowFaults => &self.slow[0],
             Strategy::Failovers => &self.failovers[0],
+            Strategy::ClientPauses => &self.client_pauses[0],
             Strategy::LongOutage => {
                 &self.long_outages[(turn.number % self.long_outages.len() as u64) as usize]
             }
@@ -148,6 +155,7 @@ impl Plan {
         let stress = planner.choose_stress(&largest.scenario);
         let steps = planner.choose_steps(&largest.scenario, &kinds);
         let failovers = planner.choose_failovers(&largest.scenario, &kinds);
+        let client_pause = planner.choose_client_pause(&largest.scenario, &kinds);
         let calibrated = Calibrated {
             pace,
             unit_ns: planner.interval.as_nanos(),
@@ -168,6 +176,10 @@ impl Plan {
             stress: stress.into_iter().map(|load| planner.load_stress(load)).collect::<Result<_, _>>()?,
             slow: Vec::from_iter(planner.load_slow()?),
             failovers: failovers.iter().map(|_| planner.load_failovers()).collect::<Result<_, _>>()?,
+            client_pauses: client_pause
+                .iter()
+                .map(|pause| planner.load_client_pauses(*pause))
+                .collect::<Result<_, _>>()?,
             long_outages,
             steps: steps.as_ref().map_or(Ok(Vec::new()), |steps| planner.load_steps(steps))?,
         };
@@ -181,6 +193,7 @@ impl Plan {
             _ if kinds.contains(&NemesisKind::Churn) => false,
             Strategy::Swarm => true,
             Strategy::Failovers => failovers.is_some(),
+            Strategy::ClientPauses => client_pause.is_some(),
             Strategy::ResumedActions => steps.as_ref().is_some_and(|steps| {
                 steps.can_interrupt_actions() && steps.delay <= scale(planner.time_limit, 0.5)
             }),
@@ -209,6 +222,7 @@ impl Plan {
                 places_requests,
                 steps,
                 failovers,
+                client_pause,
             },
             calibrated,
         ))
@@ -449,6 +463,28 @@ impl<'a> Planner<'a> {
             ranges.concurrency = ranges.concurrency.map(|[least, greatest]| [least, greatest.min(2 * least)]);
         }
         Ok(timed)
+    }
+
+    /// Returns `None` unless clients work in the middle of their writes, and one of them may be paused.
+    fn choose_client_pause(&self, usual: &Scenario, kinds: &[NemesisKind]) -> Option<ClientPause> {
+        if !kinds.contains(&NemesisKind::OneClient) || !self.is_load_open(usual) || self.is_rate_given() {
+            return None;
+        }
+        self.calm.client_work.as_ref()?.to_pause(usual.timeout)
+    }
+
+    fn load_client_pauses(&self, pause: ClientPause) -> Result<TimedScenario, Failure> {
+        let [shortest, longest] = PAUSE_RUN_LENGTHS.map(|count| scale(pause.lasts, count));
+        let affordable = self.calm.measure_cost().to_affordable_time().max(self.time_limit);
+        let of_file = self.given.nodes.system_file().and_then(|file| file.time_limit).unwrap_or_default();
+        let seconds = affordable.clamp(shortest, longest).max(of_file).as_secs_f64().ceil();
+
+        // The last quarter has no faults, so the run must grow by more than its delay.
+        let delay = self.given.faults.delay.unwrap_or_default();
+        let time_limit = Span::from_secs(seconds as u64) + delay + delay;
+        let rate =
+            (PAUSE_RUN_REQUESTS / time_limit.as_secs_f64()).min(self.given.load.rate.unwrap_or(f64::MAX));
+        Ok(self.with_few_clients(self.load(self.given.clone(), time_limit, rate)?))
     }
 
     fn load_steps(&self, steps: &StepSettings) -> Result<Vec<TimedScenario>, Failure> {

@@ -13,7 +13,7 @@ use super::trials::{Targets, Trial, list_faults};
 use super::worklist::{Share, Worklist};
 use super::{StepSettings, TICK, Tasks, scale};
 use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{NodeId, NodeSet};
+use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::campaign::step_coverage::{StepCoverage, StepFault};
@@ -29,6 +29,9 @@ const OTHER_TRIALS: usize = 15;
 
 /// Maximum number of further outages in a run, which interrupt rare changes of files.
 const RARE_OUTAGES: u32 = 2;
+
+/// Maximum number of requests of a run that get no fault, so that their clients can connect again. Many clients would use up the load.
+const MAX_RECONNECTS: u32 = 12;
 
 /// About how many requests a trial needs.
 const REQUESTS_PER_TRIAL: usize = 4;
@@ -51,6 +54,9 @@ pub(crate) struct StepDriver {
     stream: Stream,
     share: Share,
     client_count: usize,
+    /// The clients that have sent a request since the last fault. Others may have to connect again, which no step shows.
+    connected: IndexSet<ClientId>,
+    reconnects_left: u32,
     worklists: IndexMap<String, Worklist>,
     /// For each restart and action, its node and the fault that begins it. It is empty if the tasks are requests.
     maintenance: IndexMap<String, (NodeId, FaultKind)>,
@@ -145,6 +151,8 @@ impl StepDriver {
                 other_count: divide(OTHER_TRIALS),
             },
             client_count: scenario.client_count() as usize,
+            connected: IndexSet::default(),
+            reconnects_left: MAX_RECONNECTS,
             coverage: StepCoverage(names.iter().map(|name| (name.clone(), Default::default())).collect()),
             worklists: names.into_iter().map(|name| (name, Worklist::new(sample_count))).collect(),
             maintenance,
@@ -243,13 +251,17 @@ impl StepDriver {
         self.check_trigger(1);
     }
 
-    fn watch_request(&mut self, task: String, index: usize, node: NodeId, now: Time) {
+    /// Lets a task take on a trial of another run, if enough requests are left.
+    fn take_spare_trial(&mut self, task: &str) {
         let pending_count: usize = self.worklists.values().map(Worklist::count_pending).sum();
-        if let Some(worklist) = self.worklists.get_mut(&task)
+        if let Some(worklist) = self.worklists.get_mut(task)
             && self.sender.count_left() > 2 * REQUESTS_PER_TRIAL * pending_count
         {
             worklist.take_spare();
         }
+    }
+
+    fn watch_request(&mut self, task: String, index: usize, node: NodeId, now: Time) {
         let mut trail = Trail::new(self.targets.settings.deployment);
         trail.add(now, node, "is asked", StepInput::Invocation);
         self.enter(Stage::Watching(Watch { task, node, awaited: Some(index), trail }), Time::MAX);
@@ -402,9 +414,19 @@ impl FaultDriver for StepDriver {
         if let Some(node) = self.rare_changes.see(event) {
             self.interrupt(node, now);
         }
+        let must_connect =
+            matches!(*event, TraceEvent::Invoke(_, client, ..) if self.connected.insert(client));
         match (&mut self.stage, *event) {
             (Stage::Sending, TraceEvent::Invoke(index, _, node, request, _)) => {
-                self.watch_request(read_type(&request.body()), index, node, now);
+                let task = read_type(&request.body());
+                self.take_spare_trial(&task);
+                let trial = self.worklists.get(&task).and_then(Worklist::next_trial);
+                if must_connect && self.reconnects_left > 0 && trial.is_some_and(Trial::aims_at_response) {
+                    self.reconnects_left -= 1;
+                    self.enter(Stage::Ready, now + TICK);
+                } else {
+                    self.watch_request(task, index, node, now);
+                }
             }
             (Stage::Restarting(task), TraceEvent::FaultEnds(..)) => {
                 let task = std::mem::take(task);
@@ -450,6 +472,7 @@ impl FaultDriver for StepDriver {
                 return Some(fault);
             }
             Stage::Faulty => {
+                self.connected.clear();
                 // A pool may open its connection again only for a later request.
                 let was_reset =
                     matches!(self.fired.last(), Some(Some((_, trial))) if trial.fault == StepFault::Reset);

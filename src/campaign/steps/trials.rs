@@ -24,6 +24,13 @@ pub(super) struct Trial {
     offset: Span,
 }
 
+impl Trial {
+    /// Returns whether the fault aims at the response to a client. It misses if the client must connect first.
+    pub(super) fn aims_at_response(&self) -> bool {
+        self.step.input == StepInput::Response && matches!(self.fault, StepFault::Reset | StepFault::Delay)
+    }
+}
+
 /// Returns the faults at steps for which these kinds stand.
 pub(super) fn list_faults(kinds: &[NemesisKind]) -> Vec<StepFault> {
     let all = [

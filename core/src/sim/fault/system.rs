@@ -79,6 +79,13 @@ fn default_grace() -> Span {
     Stop::DEFAULT_GRACE
 }
 
+impl OneClient {
+    /// Returns the pause of a client of these nodes, before its next input.
+    pub fn pause(nodes: NodeSet, client: Option<u32>) -> OneClient {
+        OneClient { nodes, client, nth: default_nth(), cut: None }
+    }
+}
+
 impl Stop {
     /// The time that a server has to exit unless a scenario sets it, as with `docker stop`.
     pub const DEFAULT_GRACE: Span = Span::from_secs(10);
