@@ -29,10 +29,8 @@ const PAGE: &str = "docs/measurements/defects.md";
 /// A measurement that is made for each row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Column {
-    /// `hunt`, on the version or setting that fails.
+    /// `hunt`, on the version or setting that fails, until it saves a run that the control passes.
     Hunt,
-    /// The run that this hunt has saved, on the fixed version or the safe setting.
-    Replay,
     /// `hunt`, on the fixed version or the safe setting. It is measured only on request, and its result is only printed.
     Control,
 }
@@ -50,7 +48,7 @@ pub fn run(numbers: &[usize], columns: &[Column], program: Option<PathBuf>) -> R
     let servers = root().join("target/servers");
     std::fs::create_dir_all(&servers)?;
     let program = program.map_or_else(build_program, |path| Ok(path.canonicalize()?))?;
-    let columns = if columns.is_empty() { &[Column::Hunt, Column::Replay] } else { columns };
+    let columns = if columns.is_empty() { &[Column::Hunt] } else { columns };
 
     for suite in &SUITES {
         let rows: Vec<_> = suite
@@ -80,7 +78,7 @@ fn build_program() -> Result<PathBuf> {
 }
 
 fn write_section(servers: &Path, suite: &Suite) -> Result<()> {
-    let read = |number, column| Cell::new(servers, number, column).read();
+    let read = |number| Cell::new(servers, number, Column::Hunt).read();
     let tables = table::format(suite, read);
     if tables.contains(table::NOT_MEASURED) {
         println!("{tables}\nThis section of {PAGE} stays as it is until all its cells are measured");

@@ -1,4 +1,4 @@
-//! Measures one cell: searches until the published failure appears, or the CPU time is used up, or replays it on the control.
+//! Measures one cell: searches until the published failure appears in a run that the control passes, or the CPU time is used up.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -32,8 +32,11 @@ pub(super) struct Measurement {
     pub(super) cpu_seconds: f64,
     /// The kinds of problems of the runs that failed.
     pub(super) problems: BTreeSet<String>,
+    /// The number of runs with the published kind of problem that the control does not pass either.
+    #[serde(default)]
+    pub(super) rejected: u64,
     /// The saved run of the published failure.
-    file: Option<PathBuf>,
+    pub(super) file: Option<PathBuf>,
 }
 
 /// A column of a row. Its commands run in a copy of examples/servers, where their reports and saved failures stay.
@@ -54,14 +57,9 @@ impl Cell<'_> {
         serde_json::from_slice(&std::fs::read(self.folder.join(RESULT)).ok()?).ok()
     }
 
-    fn remove(&self) -> std::io::Result<()> {
-        if self.folder.exists() { std::fs::remove_dir_all(&self.folder) } else { Ok(()) }
-    }
-
     pub(super) fn measure(&self, program: &Path, suite: &Suite, row: &Row) -> Result<()> {
-        self.remove()?;
-        if self.column == Column::Hunt {
-            Cell::new(self.servers, self.number, Column::Replay).remove()?;
+        if self.folder.exists() {
+            std::fs::remove_dir_all(&self.folder)?;
         }
         std::fs::create_dir_all(&self.folder)?;
         succeed(Command::new("cp").arg("-R").arg(root().join("examples/servers/.")).arg(&self.folder))?;
@@ -69,8 +67,7 @@ impl Cell<'_> {
         let result = match (self.column, &row.control) {
             (Column::Hunt, _) => self.hunt(program, suite, row, &row.failing)?,
             (Column::Control, Some(control)) => self.hunt(program, suite, row, control)?,
-            (Column::Replay, Some(control)) => self.replay(program, suite, row, control)?,
-            (Column::Control | Column::Replay, None) => return Ok(()),
+            (Column::Control, None) => return Ok(()),
         };
         println!("{}: {result:?}", self.folder.display());
         Ok(std::fs::write(self.folder.join(RESULT), serde_json::to_string(&result)?)?)
@@ -86,14 +83,22 @@ impl Cell<'_> {
         for step in first_step..=FAIL_FAST_COMMANDS {
             let stop = if step < FAIL_FAST_COMMANDS { "--fail-fast" } else { "" };
             let line = format!("{command} {stop} {OPTIONS} --seed {}", result.runs);
-            let report = self.run(program, &line, suite.cpu_seconds, &mut result)?;
+            let name = format!("from-{}", result.runs);
+            let (report, seconds) =
+                self.run(program, &line, &name, suite.cpu_seconds - result.cpu_seconds)?;
+            result.cpu_seconds += seconds;
             result.runs += report["runs"].as_u64().unwrap_or(0);
             result.unknown += report["unknown"].as_u64().unwrap_or(0);
             for failure in report["failures"].as_array().into_iter().flatten() {
                 let kind = failure["kind"].as_str().unwrap_or_default();
                 result.problems.insert(kind.to_owned());
-                if row.is_published(kind) && result.file.is_none() {
-                    result.file = failure["file"].as_str().map(|file| self.folder.join(file));
+                if self.column == Column::Hunt && row.is_published(kind) && result.file.is_none() {
+                    let file = self.folder.join(failure["file"].as_str().ok_or("a failure was not saved")?);
+                    if self.passes_control(program, suite, row, &file)? {
+                        result.file = Some(file);
+                    } else {
+                        result.rejected += 1;
+                    }
                 }
             }
             if result.cpu_seconds >= suite.cpu_seconds || result.file.is_some() {
@@ -103,13 +108,9 @@ impl Cell<'_> {
         Ok(result)
     }
 
-    /// Runs the failure of this row's hunt on the control. The result has no run if the hunt has missed it.
-    fn replay(&self, program: &Path, suite: &Suite, row: &Row, control: &Variant) -> Result<Measurement> {
-        let hunt = Cell::new(self.servers, self.number, Column::Hunt).read();
-        let hunt = hunt.ok_or(format!("row {}: measure the column `hunt` first", self.number))?;
-        let mut result = Measurement::default();
-        let Some(file) = hunt.file else { return Ok(result) };
-
+    /// Returns whether the row's control passes a saved run, or the row has none. This takes none of the hunt's time.
+    fn passes_control(&self, program: &Path, suite: &Suite, row: &Row, file: &Path) -> Result<bool> {
+        let Some(control) = &row.control else { return Ok(true) };
         let mut scenario = std::fs::read_to_string(file)?;
         let mut options = control.options;
         if control.name == NO_POWER_LOSS {
@@ -120,28 +121,23 @@ impl Cell<'_> {
 
         let line =
             format!("{} \"$0\" run failure.json --json --system {} {options}", control.variables, row.system);
-        let report = self.run(program, &line, suite.cpu_seconds, &mut result)?;
-        result.runs = 1;
-        match report["verdict"].as_str() {
-            Some("pass") => {}
-            Some("fail") => _ = result.problems.insert(report["problems"][0].to_string()),
-            _ => result.unknown = 1,
-        }
-        Ok(result)
+        let name = format!("control-of-{}", file.file_stem().unwrap_or_default().display());
+        let (report, _) = self.run(program, &line, &name, suite.cpu_seconds)?;
+        Ok(report["verdict"] == "pass")
     }
 
-    /// Runs a command with the time that `result` has left, and returns its report. That is null if the time ends before the first run does.
-    fn run(&self, program: &Path, line: &str, limit_seconds: f64, result: &mut Measurement) -> Result<Value> {
-        let json = self.folder.join(format!("from-{}.json", result.runs));
+    /// Runs a command, and returns its report and its CPU seconds. The report is null if the time ends before the first run does.
+    fn run(&self, program: &Path, line: &str, name: &str, limit_seconds: f64) -> Result<(Value, f64)> {
+        let json = self.folder.join(format!("{name}.json"));
         let mut shell = Command::new("sh");
         shell.args(["-c", &format!("exec env {line}")]).arg(program);
         shell.env("SERVERS", self.servers).current_dir(&self.folder).stdout(File::create(&json)?);
-        result.cpu_seconds += run_with_cpu_limit(&mut shell, limit_seconds - result.cpu_seconds)?;
+        let seconds = run_with_cpu_limit(&mut shell, limit_seconds)?;
 
         let report: Value = serde_json::from_slice(&std::fs::read(json)?).unwrap_or_default();
-        if report["verdict"].is_null() && result.cpu_seconds < limit_seconds {
+        if report["verdict"].is_null() && seconds < limit_seconds {
             return Err(format!("{line}: there is no report").into());
         }
-        Ok(report)
+        Ok((report, seconds))
     }
 }

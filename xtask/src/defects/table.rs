@@ -1,19 +1,17 @@
 //! Formats the results and the inputs of the benchmark as Markdown.
 
-use super::Column;
 use super::measurement::Measurement;
 use super::row::{Kind, Row, Variant};
 use super::suite::Suite;
 
-const RESULTS: &str =
-    "| | failure | kind | fails | `hunt` | control | the same run |\n|---|---|---|---|---|---|---|\n";
+const RESULTS: &str = "| | failure | kind | fails | `hunt` | control |\n|---|---|---|---|---|---|\n";
 const INPUTS: &str =
     "\n| | file | fails with | control | added with knowledge of the failure |\n|---|---|---|---|---|\n";
 
 pub(super) const NOT_MEASURED: &str = "not measured";
 
-/// `read` returns the result for the number of a row and a column.
-pub(super) fn format(suite: &Suite, read: impl Fn(usize, Column) -> Option<Measurement>) -> String {
+/// `read` returns the hunt of the row with a number.
+pub(super) fn format(suite: &Suite, read: impl Fn(usize) -> Option<Measurement>) -> String {
     let mut results = RESULTS.to_owned();
     let mut inputs = INPUTS.to_owned();
     for (number, row) in suite.numbered_rows() {
@@ -23,11 +21,12 @@ pub(super) fn format(suite: &Suite, read: impl Fn(usize, Column) -> Option<Measu
             Kind::Reported => "reported",
             Kind::Documented => "documented",
         };
-        let hunt = read(number, Column::Hunt).map_or(NOT_MEASURED.to_owned(), |it| format_search(row, &it));
-        let verdict = read(number, Column::Replay).map_or(NOT_MEASURED, |it| describe_replay(&it));
-        let cells = control.as_ref().map_or("none |".to_owned(), |it| format!("{} | {verdict}", it.name));
-        results +=
-            &format!("| {number} | [{title}]({source}) | {kind} | {} | {hunt} | {cells} |\n", failing.name);
+        let hunt = read(number).map_or(NOT_MEASURED.to_owned(), |it| format_search(row, &it));
+        let control_name = control.as_ref().map_or("none", |it| it.name);
+        results += &format!(
+            "| {number} | [{title}]({source}) | {kind} | {} | {hunt} | {control_name} |\n",
+            failing.name
+        );
         let [failing, control] =
             [Some(failing), control.as_ref()].map(|it| it.map(format_variant).unwrap_or_default());
         inputs += &format!("| {number} | `{system}` | {failing} | {control} | {knowledge} |\n");
@@ -36,24 +35,19 @@ pub(super) fn format(suite: &Suite, read: impl Fn(usize, Column) -> Option<Measu
 }
 
 fn format_search(row: &Row, measurement: &Measurement) -> String {
-    let Measurement { runs, cpu_seconds, problems, .. } = measurement;
-    let (published, others): (Vec<&str>, _) =
-        problems.iter().map(String::as_str).partition(|it| row.is_published(it));
-    let others = if others.is_empty() { String::new() } else { format!("; other: {}", others.join(", ")) };
-    if published.is_empty() {
-        format!("**missed** in {}{others}", format_runs(measurement))
-    } else {
-        format!("{cpu_seconds:.0} s, run {runs}{others}")
+    let Measurement { runs, cpu_seconds, problems, rejected, file, .. } = measurement;
+    let mut text = match file {
+        Some(_) => format!("{cpu_seconds:.0} s, run {runs}"),
+        None => format!("**missed** in {}", format_runs(measurement)),
+    };
+    if *rejected > 0 {
+        text += &format!("; {rejected} rejected");
     }
-}
-
-fn describe_replay(measurement: &Measurement) -> &'static str {
-    match measurement {
-        Measurement { runs: 0, .. } => "",
-        Measurement { unknown: 1.., .. } => "**has no verdict**",
-        Measurement { problems, .. } if problems.is_empty() => "passes",
-        Measurement { .. } => "**fails**",
+    let others = Vec::from_iter(problems.iter().map(String::as_str).filter(|it| !row.is_published(it)));
+    if !others.is_empty() {
+        text += &format!("; other: {}", others.join(", "));
     }
+    text
 }
 
 fn format_runs(Measurement { runs, unknown, .. }: &Measurement) -> String {
