@@ -41,7 +41,6 @@ pub(super) struct Measurement {
 
 /// A column of a row. Its commands run in a copy of examples/servers, where their reports and saved failures stay.
 pub(super) struct Cell<'a> {
-    number: usize,
     column: Column,
     servers: &'a Path,
     folder: PathBuf,
@@ -50,7 +49,7 @@ pub(super) struct Cell<'a> {
 impl Cell<'_> {
     pub(super) fn new(servers: &Path, number: usize, column: Column) -> Cell<'_> {
         let folder = servers.join(format!("results/{number}-{column:?}").to_lowercase());
-        Cell { number, column, servers, folder }
+        Cell { column, servers, folder }
     }
 
     pub(super) fn read(&self) -> Option<Measurement> {
