@@ -5,11 +5,14 @@ use std::ops::{Range, RangeInclusive};
 use rumormill_core::internal::describes_state;
 use serde::{Deserialize, Serialize};
 
-use super::client_pauses::ClientWork;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::sim::{Observer, TraceEvent};
+
+mod client_work;
+
+pub(crate) use client_work::{ClientPause, ClientWork};
 
 /// The least unit of time. Systems that recover at once still have timeouts and retries.
 const MIN_UNIT: Span = Span::from_secs(1);

@@ -8,8 +8,9 @@ use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::{FaultDriver, FaultScope, SharedDriver};
 
-use super::client_pauses::{ClientPause, ClientPauseDriver};
+use super::client_pauses::ClientPauseDriver;
 use super::failovers::{FailoverDriver, FailoverSettings};
+use super::pace::ClientPause;
 use super::resumed_actions::ResumedActionDriver;
 use super::settings::NodeKind;
 use super::step_coverage::StepFault;
