@@ -42,6 +42,8 @@ impl Draft {
                 // Opening the file checks the permission: a read-only file must not be replaced.
                 None => match OpenOptions::new().write(true).open(path)? {
                     file if !target.is_file() => write_directly(file),
+                    // On macOS, /dev/stdout leads to a descriptor instead of its file.
+                    file if path.canonicalize()?.starts_with("/dev/fd") => write_directly(file),
                     // For a symbolic link the target is replaced, not the link.
                     _ => Draft::with_temp_file(path.canonicalize()?, Some(target.permissions())),
                 },
