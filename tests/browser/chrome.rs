@@ -49,6 +49,7 @@ impl Chrome {
             "--disable-quic",
         ]);
         shell.arg(format!("--user-data-dir={}", profile.path().display()));
+        #[cfg(unix)]
         if rustix::process::geteuid().is_root() {
             // Chromium refuses to start as root with its sandbox.
             shell.arg("--no-sandbox");

@@ -4,6 +4,7 @@
 #![expect(clippy::print_stdout, reason = "it prints how long pages take")]
 #![expect(clippy::unwrap_used, clippy::disallowed_methods, reason = "it is a test, and looks for a browser")]
 
+#[cfg(unix)]
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -25,7 +26,9 @@ impl Workspace {
     fn command(&self, arguments: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
         // Pages show the command, so it has the name of the installed program.
-        command.arg0("rumormill").current_dir(self.0.path()).args(arguments.split_whitespace());
+        #[cfg(unix)]
+        command.arg0("rumormill");
+        command.current_dir(self.0.path()).args(arguments.split_whitespace());
         command
     }
 

@@ -8,7 +8,7 @@ use std::process::Stdio;
 use rumormill::sim::ENGINE;
 use serde_json::Value;
 
-use crate::program::{CommandOutput, Workspace, fixed_command, program};
+use crate::program::{CommandOutput, DEV_FULL, Workspace, fixed_command, program, skip_without};
 
 const QUICKSTART: &str = include_str!("../../scenarios/quickstart.json");
 
@@ -195,7 +195,10 @@ fn a_folder_instead_of_a_file_exits_with_74() {
 #[test]
 fn an_unwritable_trace_exits_with_74_and_advice() {
     let workspace = small_workspace();
-    for (path, is_begun) in [("no/such/folder/t", false), (".", false), ("/dev/full", true)] {
+    for (path, is_begun) in [("no/such/folder/t", false), (".", false), (DEV_FULL, true)] {
+        if path == DEV_FULL && skip_without(&[DEV_FULL]) {
+            continue;
+        }
         let output = workspace.run_verbose(["run", "s.json", "--trace", path]);
         assert_eq!((output.code, output.has_header("PASS", "small")), (74, is_begun), "{output:?}");
         assert!(output.stderr.starts_with(&format!("error: {path}: ")), "{output:?}");
@@ -292,6 +295,7 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
     assert!(sweep.code == 0 && sweep.contains("3 of 3 seeds"), "{sweep:?}");
 }
 
+#[cfg(unix)]
 #[test]
 fn reports_and_tables_fit_the_width_of_a_terminal() {
     let workspace = Workspace::new();
@@ -339,14 +343,19 @@ fn durations_accept_units_where_maelstrom_has_none() {
     assert!(output.code == 64 && output.stderr.contains("such as 20s, or 20 for seconds"), "{output:?}");
 }
 
+#[cfg(unix)]
 #[test]
 fn arguments_inside_a_program_name_are_reported() {
     let output = Workspace::new().run(["test", "-w", "echo", "--bin", "python3 node.py --fast"]);
     assert!(output.code == 74 && output.stderr.contains("--bin python3 -- node.py --fast"), "{output:?}");
 }
 
+#[cfg(unix)]
 #[test]
 fn completions_include_scenarios_protocols_and_workloads() {
+    if skip_without(&["bash"]) {
+        return;
+    }
     let workspace = Workspace::new();
     for shell in ["bash", "zsh", "fish"] {
         let script = workspace.run(["completions", shell]).stdout;
@@ -356,8 +365,8 @@ fn completions_include_scenarios_protocols_and_workloads() {
     }
     let complete = |words: &str| {
         let line = format!(
-            "bash -c 'source <(\"$RUMORMILL\" completions bash); COMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); \
-             _rumormill rumormill \"${{COMP_WORDS[-1]}}\" \"${{COMP_WORDS[-2]}}\"; echo \"${{COMPREPLY[@]}}\"'"
+            "bash -c 'eval \"$(\"$RUMORMILL\" completions bash)\"; COMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); \
+             _rumormill rumormill \"${{COMP_WORDS[COMP_CWORD]}}\" \"${{COMP_WORDS[COMP_CWORD - 1]}}\"; echo \"${{COMPREPLY[@]}}\"'"
         );
         workspace.shell(&line).stdout
     };
@@ -458,6 +467,7 @@ fn a_trace_has_a_header_and_one_object_per_event() {
     assert_eq!(dropped, of("dropped_by_loss") + of("dropped_by_cut"));
 }
 
+#[cfg(unix)]
 #[test]
 fn the_printed_replay_command_works() {
     let workspace = Workspace::with("a folder's file.json", SMALL);
@@ -488,6 +498,7 @@ fn the_printed_replay_command_works() {
     );
 }
 
+#[cfg(unix)]
 #[test]
 fn the_replay_command_works_for_a_file_named_like_an_option() {
     let workspace = Workspace::with("--seed.json", SMALL);
@@ -512,6 +523,7 @@ fn determinism_is_checked_in_a_new_process() {
     assert_eq!((json.code, json.json()["verdict"].as_str()), (0, Some("pass")));
 }
 
+#[cfg(unix)]
 #[test]
 fn a_closed_pipe_is_not_an_error() {
     let workspace = small_workspace();
@@ -538,8 +550,12 @@ fn a_closed_pipe_is_not_an_error() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn a_full_disk_exits_with_74() {
+    if skip_without(&[DEV_FULL]) {
+        return;
+    }
     for line in
         ["run s.json", "check --schema", "list", "completions zsh", "--help", "run --help", "--version"]
     {
@@ -548,8 +564,12 @@ fn a_full_disk_exits_with_74() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn devices_and_huge_files_are_refused_as_scenarios() {
+    if skip_without(&["bash"]) {
+        return;
+    }
     let workspace = small_workspace();
     std::fs::File::create(workspace.path("large")).unwrap().set_len(10 << 30).unwrap();
     assert_eq!(workspace.shell("mkfifo pipe").code, 0);
@@ -570,6 +590,7 @@ fn devices_and_huge_files_are_refused_as_scenarios() {
     assert!(output.code == 65 && output.stderr.contains("/dev/zero: this is not a trace"), "{output:?}");
 }
 
+#[cfg(unix)]
 #[test]
 fn an_output_file_must_differ_from_all_other_files() {
     let workspace = small_workspace();
@@ -616,6 +637,9 @@ fn the_largest_seed_cannot_be_part_of_a_range() {
 
 #[test]
 fn results_are_printed_before_a_failed_save_is_reported() {
+    if skip_without(&[DEV_FULL]) {
+        return;
+    }
     let workspace = small_workspace();
     let failing = ["--time-limit", "5", "--loss", "0.5", "--set", "protocol.gossip.anti_entropy=null"];
     let test =
@@ -640,6 +664,7 @@ fn results_are_printed_before_a_failed_save_is_reported() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn a_failed_write_keeps_the_old_file() {
     let workspace = small_workspace();
@@ -656,6 +681,7 @@ fn a_failed_write_keeps_the_old_file() {
     assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 2, "nothing half is left");
 }
 
+#[cfg(unix)]
 #[test]
 fn a_trace_on_stdout_is_not_mixed_with_the_report() {
     let workspace = small_workspace();
@@ -738,8 +764,12 @@ fn the_schema_describes_the_settings_of_protocols() {
     assert!(schema["properties"]["protocol"]["properties"]["gossip"]["properties"]["fanout"].is_object());
 }
 
+#[cfg(unix)]
 #[test]
 fn completions_include_every_command() {
+    if skip_without(&["bash"]) {
+        return;
+    }
     for shell in ["bash", "zsh", "fish"] {
         let output = Workspace::new().run(["completions", shell]);
         assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{shell}");

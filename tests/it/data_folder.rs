@@ -5,7 +5,7 @@ use std::time::Duration;
 use rumormill::data_folder::DataFolder;
 use serde_json::{Value, json};
 
-use crate::program::{CommandOutput, Workspace, example, fixed_command};
+use crate::program::{CommandOutput, TRACING, Workspace, example, fixed_command, skip_without};
 
 /// A file of format 1, which every later version must read. Its checksum is that of Python's `zlib.crc32`.
 const FORMAT_1: &str = r#"{"format":1,"crc32":1185195447,"data":{"protocol":"gossip","node":"n0","nodes":["n0"],"created_ns":1767225600000000000,"starts":1,"state":[42]}}"#;
@@ -73,6 +73,9 @@ fn a_folder_in_use_is_refused() {
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn served_caspaxos_survives_power_losses_only_with_a_folder() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
     let scenario = json!({
         "name": "power", "nodes": 3, "settle": "1s",
         "workload": { "lin-kv": { "rate": 15, "time_limit": "3s" } },

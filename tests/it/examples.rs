@@ -1,5 +1,6 @@
 //! `new`: the files that a user without the repository needs for the manual, and for a crate of their own.
 
+#[cfg(unix)]
 use std::os::unix::fs::PermissionsExt as _;
 
 use crate::program::{Workspace, skip_without};
@@ -8,6 +9,7 @@ use crate::support::root;
 /// Files of the manual that build or measure rumormill itself.
 const NEED_THE_REPOSITORY: [&str; 1] = ["contrib/architectures.sh"];
 
+#[cfg(unix)]
 #[test]
 fn the_examples_include_every_file_that_the_manual_uses() {
     let workspace = Workspace::new();
@@ -52,6 +54,7 @@ fn the_examples_never_overwrite_a_folder() {
     assert_eq!(workspace.read("demo/examples/raft.py"), "edited");
 }
 
+#[cfg(unix)]
 #[test]
 fn a_new_crate_is_formatted_whatever_its_name() {
     if skip_without(&["rustfmt"]) {

@@ -3,7 +3,7 @@
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, NON_UTF8_NAMES, TRACING, Workspace, skip_without};
 
 /// A right-to-left override: a terminal shows the text after it in reverse order.
 const OVERRIDE: char = '\u{202e}';
@@ -72,6 +72,9 @@ fn replay(workspace: &Workspace, output: &CommandOutput) -> CommandOutput {
 
 #[test]
 fn non_utf8_file_names_are_accepted() {
+    if skip_without(&[NON_UTF8_NAMES]) {
+        return;
+    }
     let workspace = Workspace::new();
     let name = |text: &[u8]| OsStr::from_bytes(text).to_owned();
     let [scenario, small] = [name(b"caf\xe9.json"), name(b"100% caf\xe9's.json")];
@@ -129,6 +132,9 @@ fn a_trace_keeps_error_codes_of_the_node() {
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #[test]
 fn a_program_for_another_system_is_named() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
     let (workspace, loader) = (Workspace::new(), b"/lib64/ld-linux-x86-64.so.2");
     let mut program = std::fs::read("/bin/true").unwrap();
     let place = program.windows(loader.len()).position(|part| part == loader).unwrap();

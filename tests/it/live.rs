@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value as Json, json};
 
-use crate::program::fixed_command;
+use crate::program::{TRACING, fixed_command, skip_without};
 use crate::support::root;
 
 struct Server {
@@ -222,7 +222,7 @@ fn a_long_run_ends_with_a_newer_change_or_a_timeout() {
 #[cfg(unix)]
 #[test]
 fn a_program_runs_live_and_survives_a_cancelled_run() {
-    if crate::program::skip_without(&["python3"]) {
+    if skip_without(&["python3", TRACING]) {
         return;
     }
     let server = Server::start(

@@ -45,6 +45,8 @@ mod logs;
 mod manual;
 mod many_seeds;
 mod member_faults;
+#[allow(unused, reason = "each target of tests uses a part of it")]
+mod needs;
 mod nemeses;
 mod network;
 mod node_logs;

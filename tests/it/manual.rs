@@ -37,12 +37,14 @@ fn the_commands_of_the_readme_work() {
     Session::new(cargo).run_page("README.md");
 }
 
+#[cfg(unix)]
 #[test]
 #[should_panic(expected = "cannot run")]
 fn a_command_with_a_wrong_path_is_noticed() {
     Session::new("").run_script("rumormill run scenarios/no-such-file.json 2>&1 | tail -n 1");
 }
 
+#[cfg(unix)]
 #[test]
 #[should_panic(expected = "another verdict")]
 fn output_that_varies_must_keep_its_verdict() {

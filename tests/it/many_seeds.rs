@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use crate::program::{Workspace, fixed_command, program};
+use crate::program::{Workspace, fixed_command, program, skip_without};
 use crate::support::root;
 
 const LOSSY: [&str; 8] = [
@@ -160,9 +160,10 @@ fn too_low_availability_fails_the_test() {
 }
 
 /// If all nodes were down for most of a run, there would be too few responses for a verdict, and the exit code would be 2.
+#[cfg(unix)]
 #[test]
 fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {
-    if crate::program::skip_without(&["python3"]) {
+    if skip_without(&["python3"]) {
         return;
     }
     let test = "$RUMORMILL test --verbose -w unique-ids --nemesis kill --nemesis-interval 2 --time-limit 10 --seeds 0..10";
@@ -197,6 +198,9 @@ fn an_invalid_option_exits_with_64_or_65_and_advice() {
 
 #[test]
 fn a_closed_pipe_does_not_change_the_exit_code() {
+    if skip_without(&["bash"]) {
+        return;
+    }
     let program = program().to_str().unwrap();
     for (loss, code) in [("1", "1"), ("0", "0")] {
         let line = format!(

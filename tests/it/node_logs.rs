@@ -188,6 +188,7 @@ const RING: &str = r#"{ "name": "ring", "nodes": 3, "protocol": { "ring": {} }, 
     "faults": [{ "at": "0s", "for": "2s", "fault": { "partition": [["n1"], ["rest"]] } }] }"#;
 
 /// Runs a command of the program with Rust nodes that write notes.
+#[cfg(unix)]
 fn run_ring(workspace: &Workspace, command: &str) -> CommandOutput {
     workspace.shell(&format!("rm -rf logs; exec '{}' {command}", example("odd_nodes").display()))
 }

@@ -5,7 +5,6 @@
 
 use std::ffi::{OsStr, OsString};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::sync::{LazyLock, Once};
@@ -13,9 +12,11 @@ use std::time::Duration;
 
 use assert_cmd::Command;
 use assert_cmd::cargo::cargo_bin;
-use rustix::process::{Pid, Signal, geteuid, kill_process};
+#[cfg(unix)]
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
+pub(crate) use crate::needs::*;
 use crate::support::root;
 
 /// Timeout for a command. It only ends commands that hang, so it is long enough for a busy machine:
@@ -23,7 +24,8 @@ use crate::support::root;
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(1_800);
 
 /// The only variables that commands inherit. They say where tools are, and where files may go.
-const INHERITED_VARIABLES: &str = "TMPDIR LD_LIBRARY_PATH CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN GOROOT GOCACHE JAVA_HOME LLVM_PROFILE_FILE";
+const INHERITED_VARIABLES: &str = "TMPDIR LD_LIBRARY_PATH CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN GOROOT GOCACHE JAVA_HOME LLVM_PROFILE_FILE \
+    DEVELOPER_DIR SDKROOT SYSTEMROOT TEMP TMP";
 
 /// A temporary folder in which the program runs. It is deleted when dropped.
 pub(crate) struct Workspace(TempDir);
@@ -32,7 +34,7 @@ pub(crate) struct Workspace(TempDir);
 pub(crate) fn program() -> &'static Path {
     static PATH: LazyLock<PathBuf> = LazyLock::new(|| {
         let built = cargo_bin!("rumormill").to_owned();
-        if !built.to_string_lossy().contains(' ') {
+        if cfg!(not(unix)) || !built.to_string_lossy().contains(' ') {
             return built;
         }
         let mut hasher = DefaultHasher::new();
@@ -40,6 +42,7 @@ pub(crate) fn program() -> &'static Path {
         let folder = std::env::temp_dir().join(format!("rumormill-tests-{:016x}", hasher.finish()));
         let link = folder.join("rumormill");
         std::fs::create_dir_all(&folder).expect("there is room for temporary files");
+        #[cfg(unix)]
         if !link.exists() {
             // Another test run may have been faster.
             let _ = std::os::unix::fs::symlink(&built, &link);
@@ -58,6 +61,7 @@ pub(crate) fn fixed_command(program: impl AsRef<OsStr>) -> std::process::Command
     command
 }
 
+#[cfg(unix)]
 pub(crate) fn send_signal(child: &std::process::Child, signal: Signal) {
     kill_process(Pid::from_child(child), signal).expect("a child can be signalled");
 }
@@ -69,6 +73,7 @@ pub(crate) fn search_path() -> &'static OsString {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("python");
         let Some(python) = python_interpreter(&inherited) else { return inherited };
         let link = folder.join("python3");
+        #[cfg(unix)]
         if std::fs::read_link(&link).ok().as_ref() != Some(&python) {
             std::fs::create_dir_all(&folder).expect("there is room for temporary files");
             _ = std::fs::remove_file(&link);
@@ -106,72 +111,6 @@ pub(crate) fn example(name: &str) -> PathBuf {
             .success();
     });
     folder.join("examples").join(name)
-}
-
-/// Stands for the right to trace processes in [`skip_without`]. Some sandboxes forbid it.
-pub(crate) const TRACING: &str = "the right to trace processes";
-
-/// For [`skip_without`]: a private mount namespace in which /proc can be hidden or replaced.
-pub(crate) const WITHOUT_PROC: &str = "a mount namespace";
-
-/// For [`skip_without`]: private namespaces of all kinds. They may be missing like [`WITHOUT_PROC`].
-#[allow(unused, reason = "only the long suites need them")]
-pub(crate) const NAMESPACES: &str = "nested namespaces with IPv6";
-
-/// For [`skip_without`]: the right to become another user, and to trace that user's processes.
-pub(crate) const OTHER_USERS: &str = "root with the capability SYS_PTRACE";
-
-/// For [`skip_without`]: pytest, whose Python can import junitparser.
-pub(crate) const JUNIT_PARSER: &str = "pytest with junitparser";
-
-/// Returns whether this machine lacks one of these programs, and then says on the terminal that the calling test is skipped.
-///
-/// # Panics
-/// If it lacks one and `RUMORMILL_NO_SKIP` is set, as in the gate. [`WITHOUT_PROC`] may still be missing, because containers forbid it,
-/// and so may [`OTHER_USERS`] for a user other than root.
-pub(crate) fn skip_without(needs: &[&str]) -> bool {
-    static CAN_TRACE: LazyLock<bool> = LazyLock::new(|| {
-        let test = ["test", "-w", "echo", "--node-count", "1", "--virtual", "--bin", "false"];
-        !Workspace::new().run(test).stderr.contains("the right to trace")
-    });
-    static HAS_PYTHON: LazyLock<bool> = LazyLock::new(|| {
-        Workspace::new().shell("python3 -c 'import sys; assert sys.version_info >= (3, 10)'").code == 0
-    });
-    let folders: Vec<PathBuf> = std::env::split_paths(search_path()).collect();
-    // A version manager has a launcher for each tool, whether or not it can start it.
-    let can_import = |module| {
-        Workspace::with("test_import.py", format!("def test(): import {module}")).shell("pytest -q").code == 0
-    };
-    let has = |need: &str| match need {
-        TRACING => *CAN_TRACE,
-        WITHOUT_PROC => Workspace::new().shell("unshare -rm mount -t tmpfs none /proc").code == 0,
-        NAMESPACES => {
-            Workspace::new().shell("unshare -rmuin unshare --map-user 1 test -e /proc/net/if_inet6").code == 0
-        }
-        OTHER_USERS => {
-            let (ptrace, capabilities) = ("1 << 19", r"0x$(sed -n 's/^CapEff:\s*//p' /proc/self/status)");
-            Workspace::new()
-                .shell(&format!("setpriv --reuid 65534 true && [ $(({capabilities} & {ptrace})) != 0 ]"))
-                .code
-                == 0
-        }
-        JUNIT_PARSER => can_import("junitparser"),
-        "pytest" => can_import("pytest"),
-        "python3" => *HAS_PYTHON,
-        program => folders.iter().any(|folder| folder.join(program).is_file()),
-    };
-    let missing = needs.iter().find(|need| !has(need));
-    if let Some(missing) = missing {
-        let is_optional =
-            [WITHOUT_PROC, NAMESPACES].contains(missing) || (*missing == OTHER_USERS && !geteuid().is_root());
-        let is_required = !is_optional && std::env::var_os("RUMORMILL_NO_SKIP").is_some();
-        assert!(!is_required, "this test needs {missing}, and RUMORMILL_NO_SKIP is set");
-        let thread = std::thread::current();
-        let test = thread.name().unwrap_or_default();
-        // Unlike eprintln!, this is shown for tests that pass.
-        let _ = writeln!(std::io::stderr(), "skipped: {test} needs {missing}");
-    }
-    missing.is_some()
 }
 
 /// Exit code, standard output and standard error of a command.
@@ -234,11 +173,13 @@ impl Workspace {
     }
 
     /// Runs a command that the program has printed, with `--verbose`.
+    #[cfg(unix)]
     pub(crate) fn shell_verbose(&self, command: &str) -> CommandOutput {
         self.shell(&command.replacen(' ', " --verbose ", 1))
     }
 
-    /// Runs a shell command. `$RUMORMILL` is the path of the program.
+    /// Runs a shell command. `$RUMORMILL` is the path of the program. Its callers need `#[cfg(unix)]`.
+    #[cfg(unix)]
     pub(crate) fn shell(&self, line: &str) -> CommandOutput {
         let mut shell = Command::from_std(fixed_command("sh"));
         shell.args(["-c", line]).current_dir(self.0.path()).env("RUMORMILL", program()).timeout(TIMEOUT);

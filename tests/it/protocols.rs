@@ -86,6 +86,7 @@ fn a_setting_that_is_not_used_as_written_gives_a_warning() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn a_served_node_warns_about_its_settings() {
     let output = Workspace::new().shell("\"$RUMORMILL\" serve swim --set timeout=30s < /dev/null");

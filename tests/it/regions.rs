@@ -136,6 +136,7 @@ fn the_new_scenario_with_regions_passes_and_has_an_effect() {
     assert!(!ran.stdout.contains("WARN"), "{}", ran.stdout);
 }
 
+#[cfg(unix)]
 #[test]
 fn a_new_scenario_has_the_requested_number_of_nodes() {
     let workspace = Workspace::new();

@@ -249,19 +249,8 @@ fn tables_show_the_selected_figures() {
 #[cfg(unix)]
 #[test]
 fn a_program_that_is_no_node_is_reported() {
-    let test = [
-        "test",
-        "-w",
-        "echo",
-        "--bin",
-        "/bin/true",
-        "--node-count",
-        "1",
-        "--time-limit",
-        "1",
-        "--settle",
-        "0",
-    ];
+    let test =
+        ["test", "-w", "echo", "--bin", "true", "--node-count", "1", "--time-limit", "1", "--settle", "0"];
     let output = Workspace::new().run_verbose(test);
     assert!(output.code == 1 && output.contains("Maelstrom would have aborted"), "{output:?}");
 }

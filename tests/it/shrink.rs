@@ -9,7 +9,7 @@ use rumormill::shrink::{End, Reason, Shrinker, shrink};
 use rumormill::sim::fault::FaultKind;
 use rumormill::workload::Verdict;
 
-use crate::program::Workspace;
+use crate::program::{DEV_FULL, Workspace, skip_without};
 use crate::support::few_or_many;
 
 mod search;
@@ -242,6 +242,9 @@ fn links_do_not_name_removed_nodes() {
 
 #[test]
 fn the_result_is_printed_if_it_cannot_be_written() {
+    if skip_without(&[DEV_FULL]) {
+        return;
+    }
     let workspace = Workspace::new();
     let output = workspace.run_verbose(["shrink", "lossy-without-repair", "--out", "/dev/full"]);
     assert!(

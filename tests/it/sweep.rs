@@ -6,6 +6,7 @@ use crate::program::{CommandOutput, Workspace};
 
 mod answers;
 mod brief;
+#[cfg(unix)]
 mod interrupted;
 mod shards;
 mod trouble;

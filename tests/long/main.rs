@@ -1,6 +1,7 @@
 //! The long suites: traced programs, whole systems, and processes in real time. Run them with `cargo test --test long`.
 //!
 //! The gate always runs them, and plain `cargo test` does not. Each of their features also has a quick test in `tests/it/`.
+#![cfg(unix)]
 #![allow(
     clippy::unwrap_used,
     clippy::disallowed_methods,
@@ -17,7 +18,6 @@
 mod broken_systems;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod campaigns;
-#[cfg(unix)]
 mod ci;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod client_programs;
@@ -44,11 +44,12 @@ mod hunt_plan;
 mod machine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod manual;
-#[cfg(unix)]
+#[path = "../it/needs.rs"]
+#[allow(unused, reason = "each target of tests uses a part of it")]
+mod needs;
 mod printed_commands;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod private_files;
-#[cfg(unix)]
 mod process;
 #[path = "../it/program.rs"]
 #[allow(unused, reason = "each target of tests uses a part of it")]
@@ -67,7 +68,6 @@ mod sockets;
 mod spins;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod stalls;
-#[cfg(unix)]
 mod stepped;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod stops;
@@ -78,7 +78,6 @@ mod support;
 mod system_files;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tested_program;
-#[cfg(unix)]
 mod threads;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod virtual_time;

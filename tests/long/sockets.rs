@@ -1,6 +1,6 @@
 //! Programs whose UDP and TCP sockets are simulated. `tests/fixtures/unchanged/try.sh` tests other runtimes than Python.
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, WITHOUT_NETWORK, Workspace, skip_without};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const TEST: &str = "\"$RUMORMILL\" test --verbose --virtual --sockets";
@@ -263,8 +263,7 @@ fn a_query_from_the_port_of_the_name_server_gets_one_answer() {
 #[test]
 fn runs_are_the_same_in_a_namespace_without_interfaces() {
     let workspace = Workspace::new();
-    let unshare = if workspace.shell("unshare -rn true").code == 0 { "unshare" } else { "user namespaces" };
-    if skip_without(&["python3", TRACING, unshare]) {
+    if skip_without(&["python3", TRACING, WITHOUT_NETWORK]) {
         return;
     }
     for node in ["udp.py", "web.py"] {

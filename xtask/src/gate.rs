@@ -9,6 +9,7 @@ use clap::ValueEnum;
 use crate::root;
 
 mod bare;
+mod confined;
 mod crates;
 mod disk;
 mod docs;
@@ -37,6 +38,8 @@ pub enum Step {
     Lint,
     /// Run a part of the integration tests as a user other than root, without Python or other tools, and with unusual variables.
     Bare,
+    /// Run the traced tests of `cargo test` under Docker's default restrictions, and without ptrace.
+    Confined,
     /// Test the pages of runs in a browser.
     Browser,
     /// Run every benchmark at a tiny size, and report the instructions for each event.
@@ -71,6 +74,7 @@ impl Step {
             Step::Docs => docs::check_rendered_docs(),
             Step::Lint => lint::check_new_files(),
             Step::Bare => bare::run_tests(),
+            Step::Confined => confined::run_tests(),
             Step::Browser => output(command("cargo").args(["test", "--test", "browser"])),
             Step::Benchmarks => {
                 output(command("cargo").args(["test", "--bench", "*", "--", "tiny"]))?;

@@ -54,7 +54,9 @@ mod tests {
         thread::scope(|scope| {
             scope.spawn(|| {
                 if restrict(&[inside.path().to_owned()]).is_err() {
-                    return eprintln!("skipped: the kernel has no Landlock");
+                    return eprintln!(
+                        "skipped: Landlock is missing. To run this test, use Linux 5.19 or later."
+                    );
                 }
                 fs::write(&old, "").and(fs::create_dir(folder)).and(fs::rename(&old, new)).unwrap();
                 fs::write(outside.path().join("new"), "").unwrap_err();

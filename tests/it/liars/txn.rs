@@ -151,6 +151,7 @@ impl<S: Store> Liar for FaultyStore<S> {
 
 test_liars!(FaultyStore<Lists>, FaultyStore<Registers>);
 
+#[cfg(unix)]
 #[test]
 fn the_report_of_a_pass_says_what_a_model_leaves_out() {
     let workspace = crate::program::Workspace::new();

@@ -147,6 +147,7 @@ fn an_exploration_prints_a_test_that_fails_until_the_fix() {
     assert_fixed::<OrSet<RIGHT>>(&scenario);
 }
 
+#[cfg(unix)]
 #[test]
 fn the_printed_command_fails_until_the_fix() {
     let storm = include_str!("../../../scenarios/lossy-without-repair.json");

@@ -1,5 +1,6 @@
 //! The table of links that `edges` names: its memory, and what errors say about files that a stranger's scenario names.
 
+#[cfg(unix)]
 use std::os::unix::fs::symlink;
 
 use serde_json::json;
@@ -25,6 +26,7 @@ fn many_links_load_in_little_memory() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn an_error_quotes_a_table_only_in_the_folder_of_the_scenario() {
     let workspace = Workspace::new();
@@ -62,6 +64,7 @@ fn an_error_quotes_a_table_only_in_the_folder_of_the_scenario() {
     assert_eq!(workspace.run(["check", "case/s.json"]).code, 0, "scenarios can share a table");
 }
 
+#[cfg(unix)]
 #[test]
 fn words_of_a_file_outside_the_folder_are_shown_only_if_the_command_line_names_it() {
     let workspace = Workspace::with("outside", "login hunter2\n");
@@ -91,6 +94,7 @@ fn words_of_a_file_outside_the_folder_are_shown_only_if_the_command_line_names_i
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn only_the_command_line_can_name_a_pipe() {
     let workspace = Workspace::with("stdin.json", scenario(2, "/dev/stdin"));

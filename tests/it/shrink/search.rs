@@ -166,6 +166,7 @@ fn a_search_that_stops_after_every_few_runs_gets_as_far_as_one_that_does_not() {
     assert_eq!(scenario.to_concise_json(), whole.scenario.to_concise_json());
 }
 
+#[cfg(unix)]
 #[test]
 fn a_budget_of_runs_gives_one_result_with_any_number_of_jobs() {
     let workspace = Workspace::new();

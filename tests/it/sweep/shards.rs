@@ -7,7 +7,7 @@ use rumormill::sweep::merge::{Merged, merge, read_parts};
 use rumormill::sweep::run_line::RunLine;
 
 use super::{run, sweep, workspace};
-use crate::program::Workspace;
+use crate::program::{Workspace, skip_without};
 
 /// Creates a workspace with a sweep of the small scenario, complete and in four shards.
 fn sharded(options: &str) -> Workspace {
@@ -136,8 +136,12 @@ fn shards_of_different_sweeps_are_refused() {
     assert_eq!(run(&workspace, "merge --out merged").code, 64);
 }
 
+#[cfg(unix)]
 #[test]
 fn a_resubmitted_slurm_task_keeps_its_shard() {
+    if skip_without(&["bash"]) {
+        return;
+    }
     let workspace = workspace();
     let contrib = crate::support::root().join("contrib");
     let task = format!(

@@ -1,6 +1,7 @@
 //! Unusable folders and full disks are reported with advice, and completed runs are kept.
 
 use super::{run, sweep, workspace};
+use crate::program::{DEV_FULL, skip_without};
 
 #[test]
 fn an_unwritable_folder_is_reported() {
@@ -8,7 +9,9 @@ fn an_unwritable_folder_is_reported() {
     for (folder, expected) in [
         ("small.json/kept", "small.json/kept"),
         ("small.json", "small.json"),
+        #[cfg(target_os = "linux")]
         ("/proc/kept", "/proc/kept: cannot create this folder"),
+        #[cfg(target_os = "linux")]
         ("/proc", "/proc/runs.jsonl.part: cannot write here; choose another --out DIR"),
     ] {
         let output = sweep(&workspace, &format!("--seeds 0..5 --out {folder}"));
@@ -16,6 +19,7 @@ fn an_unwritable_folder_is_reported() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn a_full_disk_keeps_completed_runs() {
     let workspace = workspace();
@@ -36,6 +40,14 @@ fn a_full_disk_keeps_completed_runs() {
     );
     run(&workspace, &format!("{words} other"));
     assert_eq!(workspace.read("kept/runs.jsonl"), workspace.read("other/runs.jsonl"));
+}
+
+#[test]
+fn an_export_to_a_full_disk_is_reported() {
+    if skip_without(&[DEV_FULL]) {
+        return;
+    }
+    let workspace = workspace();
     for option in ["--export-json", "--export-csv", "--export-markdown"] {
         let output = sweep(&workspace, &format!("--seeds 0..3 {option} /dev/full"));
         let expected = format!("/dev/full: cannot be written; choose another {option} FILE: ");

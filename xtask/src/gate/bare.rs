@@ -88,7 +88,7 @@ fn is_chosen(target: &str, test: &str) -> bool {
 }
 
 /// Returns the program of a target of tests, which `cargo test` has built.
-fn find_test_program(target: &str) -> Result<PathBuf, String> {
+pub(super) fn find_test_program(target: &str) -> Result<PathBuf, String> {
     let messages =
         output(command("cargo").args(["test", "--test", target, "--no-run", "--message-format", "json"]))?;
     let mut messages =
