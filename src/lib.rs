@@ -127,6 +127,8 @@ pub mod report;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod sweep;
+#[cfg(feature = "cli")]
+mod test_mode;
 
 #[cfg(feature = "cli")]
 #[doc(hidden)]

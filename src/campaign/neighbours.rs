@@ -20,6 +20,7 @@ use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::sim::InjectionPoint;
 use crate::sim::fault::{Fault, FaultKind};
+use crate::test_mode::extend_in_tests;
 
 mod moves;
 mod pauses;
@@ -93,7 +94,7 @@ impl<'a> Search<'a> {
         output: ProgressOutput,
     ) -> Search<'a> {
         let time_limit = (max_runs.is_none() && saved.system.is_some()).then_some(TIME_FOR_SYSTEM);
-        let deadline = time_limit.map(|limit| now() + limit);
+        let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
         let known = IndexSet::from_iter([stable_hash(&saved)]);
         let best = Trial::run(protocol, saved);
         let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };

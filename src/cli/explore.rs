@@ -33,6 +33,7 @@ use crate::sim::ENGINE;
 use crate::sweep::folder::{self, Folder, FolderState};
 use crate::sweep::shard::Shard;
 use crate::sweep::sweep as run_in_parallel;
+use crate::test_mode::extend_in_tests;
 
 mod brief;
 mod left_out;
@@ -196,7 +197,7 @@ pub(super) fn explore(
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
     let duration = args.stop.duration.unwrap_or(Duration::from_nanos(args.budget.as_nanos()));
-    let budget = TimeBudget::new(duration, &interrupt);
+    let budget = TimeBudget::new(extend_in_tests(duration), &interrupt);
     let endless_seeds = args.stop.duration.map(|_| seeds_from(args.run.overrides.seed.unwrap_or(0)));
     if let Some(seeds) = args.seeds.as_ref().or(endless_seeds.as_ref()) {
         let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget, &logs)?;

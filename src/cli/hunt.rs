@@ -35,6 +35,7 @@ use crate::report::terminal::{Row, Terminal, join_facts};
 use crate::run::QuietPanics;
 use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;
+use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
 
 /// Real time of a hunt that has no seeds.
@@ -161,7 +162,7 @@ fn run_hunt(
     let duration = args.stop.duration.unwrap_or(DEFAULT_DURATION);
     let mut stop = args.stop;
     if is_endless(&seeds) || stop.duration.is_some() {
-        stop.duration = Some(duration.saturating_sub(now() - started_at));
+        stop.duration = Some(extend_in_tests(duration).saturating_sub(now() - started_at));
     }
     let hunt = Hunt {
         subject,

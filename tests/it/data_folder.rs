@@ -1,11 +1,9 @@
 //! A node that runs for real keeps its durable state: under `serve --data`, and in an event loop of one's own.
 
-use std::time::Duration;
-
 use rumormill::data_folder::DataFolder;
 use serde_json::{Value, json};
 
-use crate::program::{CommandOutput, TRACING, Workspace, example, fixed_command, skip_without};
+use crate::program::{CommandOutput, TIMEOUT, TRACING, Workspace, example, fixed_command, skip_without};
 
 /// A file of format 1, which every later version must read. Its checksum is that of Python's `zlib.crc32`.
 const FORMAT_1: &str = r#"{"format":1,"crc32":1185195447,"data":{"protocol":"gossip","node":"n0","nodes":["n0"],"created_ns":1767225600000000000,"starts":1,"state":[42]}}"#;
@@ -99,7 +97,7 @@ fn served_caspaxos_survives_power_losses_only_with_a_folder() {
 fn three_processes_replicate_over_udp_and_survive_a_kill() {
     let workspace = Workspace::new();
     let mut command = assert_cmd::Command::from_std(fixed_command(example("udp_cluster")));
-    command.arg(workspace.path("data")).timeout(Duration::from_secs(300)).assert().success().stdout(
+    command.arg(workspace.path("data")).timeout(TIMEOUT).assert().success().stdout(
         "n0 has 42\nn1 has 42\nn2 has 42\nall nodes are killed\nn0 has kept [42]\nn1 has kept [42]\nn2 has kept [42]\n",
     );
 }

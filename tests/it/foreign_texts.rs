@@ -31,7 +31,7 @@ fn a_name_cannot_reorder_the_text_on_a_terminal_or_a_page() {
         "replay trace.jsonl",
         "view s.json --format mermaid",
         "why s.json --html why.html",
-        "explore s.json --budget 1s --deviations 1",
+        "explore s.json --deviations 1",
         "sweep s.json --seeds 0..3 --html sweep.html --out swept",
         "sweep regions.json --seeds 0..3 --vary network.loss=0.1,0.5",
         "shrink s.json --html shrink.html",

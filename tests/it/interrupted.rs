@@ -1,4 +1,4 @@
-//! Ctrl-C and SIGTERM: long commands exit with 130 and print what they have. (Sweeps: `sweep/interrupted.rs`.)
+//! Ctrl-C and SIGTERM: long commands exit with 130 and print what they have. (Stored sweeps: `sweep/interrupted.rs`.)
 #![cfg(target_os = "linux")]
 
 use std::io::Read as _;
@@ -90,6 +90,17 @@ fn a_signal_that_arrives_twice_counts_once() {
 }
 
 #[test]
+fn an_interrupted_sweep_without_a_folder_prints_partial_results() {
+    let workspace = Workspace::new();
+    let child =
+        start(&workspace, ["sweep", "quickstart", "--seeds", "0..1000000", "--jobs", "2", "--verbose"]);
+    wait_for_work(&child);
+    let (out, stderr) = interrupt(child, Signal::INT);
+    assert!(out.starts_with("UNKNOWN  The sweep is not complete: "), "{out}");
+    assert!(stderr.contains("of 1000000 runs; with --out DIR they would be stored"), "{stderr}");
+}
+
+#[test]
 fn an_interrupted_run_is_not_judged_but_keeps_its_trace() {
     for command in
         [&["run"][..], &["test", "-w", "broadcast", "--node-count", "1000", "--time-limit", "10000"]]
@@ -158,11 +169,15 @@ fn a_second_signal_stops_it_at_once() {
 #[test]
 fn an_interrupted_hunt_reports_and_saves_its_failures() {
     let workspace = Workspace::new();
-    let child = start(
+    let mut child = start(
         &workspace,
         "hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --nemesis partition".split(' '),
     );
-    wait_for_work(&child);
+    let is_saved = |file: std::fs::DirEntry| file.path().extension().is_some_and(|it| it == "json");
+    while !workspace.path("failures").read_dir().is_ok_and(|files| files.flatten().any(is_saved)) {
+        assert!(child.try_wait().unwrap().is_none(), "it ended before it could be interrupted");
+        std::thread::sleep(Duration::from_millis(2));
+    }
     let (out, _) = interrupt(child, Signal::INT);
     assert!(out.starts_with("FAIL  1 failure in") && out.contains("not fully shrunk"), "{out}");
     assert_eq!(std::fs::read_dir(workspace.path("failures")).unwrap().count(), 1);

@@ -215,7 +215,10 @@ fn slow_programs_pass_in_real_time() {
         return;
     }
     let check = |workload, seconds| {
-        assert_slow_pass(&slow_program(workload, seconds, &[]), &format!("{workload}, {seconds} s"));
+        assert_slow_pass(
+            &slow_program(workload, seconds, &["--timeout", "600"]),
+            &format!("{workload}, {seconds} s"),
+        );
     };
     // They mostly wait, so some run in parallel.
     std::thread::scope(|scope| {

@@ -53,11 +53,14 @@ pub(crate) fn program() -> &'static Path {
 }
 
 /// Returns a command whose environment does not depend on the user's. Tests start all programs this way, except cargo.
+///
+/// `src/test_mode.rs` keeps the date and the speed of the machine out of its results.
 pub(crate) fn fixed_command(program: impl AsRef<OsStr>) -> std::process::Command {
     let inherited = INHERITED_VARIABLES.split(' ').filter_map(|name| Some((name, std::env::var_os(name)?)));
     let mut command = std::process::Command::new(program);
     command.env_clear().envs(inherited).envs(std::env::home_dir().map(|home| ("HOME", home)));
     command.env("PATH", search_path()).env("LANG", "C.UTF-8").env("PYTHONDONTWRITEBYTECODE", "1");
+    command.env("RUMORMILL_TEST_MODE", "1");
     command
 }
 

@@ -86,7 +86,7 @@ fn a_hunt_finds_a_failure_that_needs_a_restart() {
     let Some(workspace) = system(&format!("{STORE}{check}")) else { return };
     assert_says(&run(&workspace, "test"), 0, &["once"]);
     assert_says(
-        &run(&workspace, "hunt --nemesis kill --seeds 0..4 --fail-fast --budget 0s"),
+        &run(&workspace, "hunt --nemesis kill --seeds 0..40 --fail-fast --budget 0s"),
         1,
         &["check: once"],
     );

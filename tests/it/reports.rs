@@ -277,8 +277,7 @@ fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
     let workspace = python_node(&[READ, BROADCAST, ("tell", "node.send(src, type='got_it', number=3)")]);
     workspace.write("scenario.json", one_value_scenario(2, "]"));
     let program = ["--virtual", "--bin", "python3", "--", "node.py"];
-    let output =
-        workspace.run_verbose(["shrink", "scenario.json", "--budget", "1h"].into_iter().chain(program));
+    let output = workspace.run_verbose(["shrink", "scenario.json"].into_iter().chain(program));
     assert!(output.stdout.contains("got_it number 3") && !output.contains("not shown"), "{output:?}");
 }
 

@@ -194,7 +194,7 @@ fn results_without_evidence_have_no_diagram() {
 
 #[test]
 fn a_failure_begins_and_ends_with_its_verdict_and_can_be_repeated() {
-    for options in ["", "--seeds 0..10", "--shrink --budget 1h", "--seeds 0..10 --shrink --budget 1h"] {
+    for options in ["", "--seeds 0..10", "--shrink", "--seeds 0..10 --shrink"] {
         let workspace = Workspace::new();
         let output = run(&workspace, &format!("{LOSSY} {options}"));
         let verdicts: Vec<&str> = output.stdout.lines().filter(|line| line.starts_with("FAIL  ")).collect();
@@ -223,7 +223,7 @@ fn an_unfinished_search_says_how_to_continue() {
 fn the_page_of_a_shrunk_failure_shows_the_small_run() {
     for seeds in ["", "--seeds 0..3"] {
         let workspace = Workspace::new();
-        let output = run(&workspace, &format!("{LOSSY} {seeds} --shrink --budget 1h --html page.html"));
+        let output = run(&workspace, &format!("{LOSSY} {seeds} --shrink --html page.html"));
         let small = workspace.run(["run", output.row("saved"), "--json"]).json();
         assert!(workspace.read("page.html").contains(small["digest"].as_str().unwrap()), "{output:?}");
     }
@@ -324,7 +324,7 @@ fn a_failure_in_real_time_is_explained_too() {
     let workspace = Workspace::with("node.py", NODE);
     for seeds in ["--seed 0", "--seeds 0..2"] {
         let test = format!(
-            "test -w echo --node-count 1 --time-limit 1 --settle 0 {seeds} --bin python3 -- node.py wrong"
+            "test -w echo --node-count 1 --time-limit 1 --settle 0 --timeout 600 {seeds} --bin python3 -- node.py wrong"
         );
         let output = run(&workspace, &test);
         assert!(

@@ -60,7 +60,9 @@ fn only_new_runs_with_sockets_begin_at_the_coming_midnight() {
     let Some(workspace) = workspace() else { return };
     assert_eq!(run(&workspace, &format!("{TEST} {NODE} date")).1, "2037-01-01 00:00\n");
     let now = || workspace.shell("date +%s").stdout.trim().parse::<u64>().unwrap();
-    let (before, (_, log)) = (now(), run(&workspace, &format!("{TEST} --sockets --save s.json {NODE} date")));
+    let before = now();
+    let (_, log) =
+        run(&workspace, &format!("unset RUMORMILL_TEST_MODE; {TEST} --sockets --save s.json {NODE} date"));
     let mut saved: Value = serde_json::from_str(&workspace.read("s.json")).unwrap();
     let date = saved.as_object_mut().unwrap().remove("start_date").unwrap();
     let date: Date = date.as_str().unwrap().parse().unwrap();

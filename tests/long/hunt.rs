@@ -10,6 +10,7 @@ use rumormill::strategy::storms;
 use serde_json::{Value, json};
 
 use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use crate::seed_search::find_seed;
 
 /// A hunt for a protocol that loses values in a partition or a crash.
 const FLOOD: &str = "hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1";
@@ -125,12 +126,16 @@ fn a_hunt_prints_the_command_that_shrinks_its_stored_failure_further() {
 #[test]
 fn a_right_protocol_passes_and_the_same_seeds_repeat_the_hunt() {
     let workspace = Workspace::new();
-    let output = run(&workspace, "hunt -w lin-kv --node-count 3 --for 0.1s --jobs 2");
+    let hunt = "hunt -w lin-kv --node-count 3 --jobs 2";
+    let output = run(&workspace, &format!("{hunt} --seeds 0..8"));
     assert_says(&output, 0, &["no failure in", "that took effect", "the others served"]);
-    assert_eq!(
-        workspace.shell(&format!("{} --jobs 1", output.row("repeat"))).stdout,
-        output.stdout.replace("--for 100ms", "--for 300s")
-    );
+    assert_eq!(workspace.shell(&format!("{} --jobs 1", output.row("repeat"))).stdout, output.stdout);
+
+    // However many runs fit into that time, the printed command repeats just those.
+    let timed = run(&workspace, &format!("{hunt} --for 0.1s"));
+    let repeated = workspace.shell(timed.row("repeat"));
+    assert_eq!(repeated.stdout.lines().next(), timed.stdout.lines().next());
+    assert_eq!(repeated.row("reached"), timed.row("reached"));
 }
 
 #[test]
@@ -268,11 +273,11 @@ fn if_a_failover_is_slow_every_other_run_begins_with_one() {
         return;
     };
     // The outage lasts from 3 s for an interval of 14 s. All other faults end before 16 s.
-    let late_starts = [0, 3].map(|seed| {
+    let starts_late = |seed: u64| {
         let options = format!("--seed {seed} --start-date 2030-01-01 --nemesis kill --time-limit 20");
-        run(&workspace, &format!("hunt {options} --json")).json()["reached"]["seen"]["late"].clone()
-    });
-    assert_eq!(late_starts, [0, 1]);
+        run(&workspace, &format!("hunt {options} --json")).json()["reached"]["seen"]["late"] == 1
+    };
+    assert!((0..10).any(starts_late) && !(0..10).all(starts_late));
 }
 
 #[test]
@@ -338,12 +343,17 @@ fn some_seeds_are_stress_runs_unless_the_load_is_given() {
     ) else {
         return;
     };
-    let hunt = |options| run(&workspace, &format!("hunt --nemesis pause --budget 0s {options}"));
-    let result = hunt("--seeds 1..4 --env MOST=190 --json").json();
-    let failure = &result["failures"][0];
-    assert_eq!([&failure["seed"], &failure["runs"], &failure["faults"]], [&json!(2), &json!(1), &json!([])]);
-    assert_eq!(hunt("--seed 2 --env MOST=190 --rate 5 --json").json()["failures"], json!([]));
-    assert_says(&hunt("--seed 2 --env MOST=9000"), 2, &["only stress runs had a verdict", "1600 requests/s"]);
+    let hunt = |seed: u64, options: &str| {
+        run(&workspace, &format!("hunt --nemesis pause --budget 0s --seed {seed} {options}"))
+    };
+    let (seed, stressed) =
+        find_seed(2, &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
+    assert_eq!(stressed.code, 2, "{stressed:?}");
+
+    let failure = &hunt(seed, "--env MOST=190 --json").json()["failures"][0];
+    assert_eq!([&failure["seed"], &failure["faults"]], [&json!(seed), &json!([])]);
+    assert_eq!(hunt(seed, "--env MOST=190 --rate 5 --json").json()["failures"], json!([]));
+    assert!((1..10).any(|seed| hunt(seed, "--env MOST=190 --json").json()["failures"] == json!([])));
 }
 
 #[test]

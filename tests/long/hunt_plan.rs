@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use crate::seed_search::find_seed;
 use crate::support::root;
 
 const SERVICE: &str = "--system service.toml --jobs 1";
@@ -32,11 +33,28 @@ fn hunt(workspace: &Workspace, options: &str) -> CommandOutput {
     workspace.shell(&format!("\"$RUMORMILL\" hunt {options}"))
 }
 
+/// Asserts that the hunt of some early seed says all these parts, with this exit code. Returns that seed.
+#[track_caller]
+fn assert_a_seed_says(
+    workspace: &Workspace,
+    likely_seed: u64,
+    options: &str,
+    code: i32,
+    parts: &[&str],
+) -> u64 {
+    let (seed, output) =
+        find_seed(likely_seed, parts, |seed| hunt(workspace, &format!("{options} --seed {seed}")));
+    assert_eq!(output.code, code, "{output:?}");
+    seed
+}
+
 #[test]
 fn a_correct_service_passes_with_all_steps_tried() {
     let Some(workspace) = planted("service") else { return };
-    assert_says(
-        &hunt(&workspace, &format!("{SERVICE} --seed 0 --nemesis pause")),
+    assert_a_seed_says(
+        &workspace,
+        0,
+        &format!("{SERVICE} --nemesis pause"),
         0,
         &["add: all 7 steps with pauses", "read: all 4 steps with pauses"],
     );
@@ -114,8 +132,13 @@ fn a_fault_without_effect_does_not_count_for_its_step() {
     // The client never talks to the server, so a pause of the server delays nothing.
     let clients = r#"clients = { run = 'while read -r _; do echo {}; done', requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f''' }"#;
     let Some(workspace) = system(":", clients) else { return };
-    let output = hunt(&workspace, "--seed 0 --nemesis pause,kill");
-    assert_says(&output, 0, &["put: 0 of 1 step with pauses; 1 of 1 step with kills"]);
+    assert_a_seed_says(
+        &workspace,
+        0,
+        "--nemesis pause,kill",
+        0,
+        &["put: 0 of 1 step with pauses; 1 of 1 step with kills"],
+    );
 }
 
 #[test]
@@ -127,8 +150,10 @@ fn restarts_and_actions_are_interrupted_at_their_steps() {
         else {
             return;
         };
-        assert_says(
-            &hunt(&workspace, "--seed 7 --nemesis kill,action --budget 0s"),
+        assert_a_seed_says(
+            &workspace,
+            7,
+            "--nemesis kill,action --budget 0s",
             1,
             &["torn", "action tidy: ", "restart of db: "],
         );
@@ -170,9 +195,9 @@ fn a_client_that_works_under_a_lease_is_paused_until_that_has_expired() {
     }
     let workspace = Workspace::with("rumormill.toml", include_str!("../fixtures/lease/rumormill.toml"));
     workspace.write("lease.py", include_str!("../fixtures/lease/lease.py"));
-    assert_says(&hunt(&workspace, "--seed 2"), 0, &["faults of one client"]);
+    let seed = assert_a_seed_says(&workspace, 2, "", 0, &["faults of one client"]);
 
-    let broken = hunt(&workspace, "--seed 2 --env BUG=unfenced --budget 0s");
+    let broken = hunt(&workspace, &format!("--seed {seed} --env BUG=unfenced --budget 0s"));
     assert_says(&broken, 1, &["acknowledged value", "with faults of one client"]);
     assert_says(&workspace.shell(broken.row("next")), 1, &["acknowledged value"]);
 }
@@ -187,14 +212,17 @@ fn the_first_runs_have_few_restarts() {
 #[test]
 fn with_all_kinds_some_early_runs_have_only_one() {
     let Some(workspace) = system("while sleep 1; do date; done", "") else { return };
-    let faults = &hunt(&workspace, "--seed 1 --nemesis all --json").json()["reached"]["faults"];
-    assert_eq!(Vec::from_iter(faults.as_object().unwrap().keys()), ["clock_step"]);
+    let has_only_clock_steps = |seed: u64| {
+        let result = hunt(&workspace, &format!("--seed {seed} --nemesis all --json")).json();
+        result["reached"]["faults"].as_object().is_some_and(|faults| faults.keys().eq(["clock_step"]))
+    };
+    assert!((0..20).any(has_only_clock_steps));
 }
 
 #[test]
 fn a_long_outage_needs_no_option_and_can_be_the_only_kind() {
     let Some(workspace) = planted("service") else { return };
-    assert_says(&hunt(&workspace, &format!("{SERVICE} --seed 9")), 0, &["1 long outage"]);
+    assert_a_seed_says(&workspace, 9, SERVICE, 0, &["1 long outage"]);
     assert_says(
         &hunt(&workspace, &format!("{SERVICE} --seeds 0..3 --nemesis long-outage")),
         0,

@@ -58,6 +58,7 @@ mod program;
 mod program_disks;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod recovery;
+mod seed_search;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod servers;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -11,7 +11,9 @@ use std::time::{Duration, Instant};
 use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
-use crate::program::{CommandOutput, TRACING, Workspace, example, fixed_command, send_signal, skip_without};
+use crate::program::{
+    CommandOutput, TIMEOUT, TRACING, Workspace, example, fixed_command, send_signal, skip_without,
+};
 use crate::support::root;
 
 mod kills;
@@ -533,7 +535,7 @@ fn count_processes(word: &str) -> usize {
 
 fn wait_until(what: impl Fn() -> bool) -> bool {
     let began = Instant::now();
-    while began.elapsed() < Duration::from_secs(120) {
+    while began.elapsed() < TIMEOUT / 3 {
         if what() {
             return true;
         }

@@ -131,7 +131,7 @@ fn a_failed_check_changes_no_figure_and_is_drawn_and_shrunk() {
     let (right, forgetful) = (report(""), report("forgets"));
     assert_eq!((&right["verdict"], &forgetful["verdict"]), (&"pass".into(), &"fail".into()));
     assert!(right["figures"].is_object() && right["figures"] == forgetful["figures"], "{right}\n{forgetful}");
-    let shrunk = test_restart(&workspace, "lin-kv", "forgets", "--shrink --budget 1h");
+    let shrunk = test_restart(&workspace, "lin-kv", "forgets", "--shrink");
     assert_says(&shrunk, 1, &["to 1 request", "read key 0", "error 20"]);
 }
 

@@ -282,7 +282,7 @@ fn a_lost_datagram_is_shrunk_drawn_and_replayed() {
     let workspace = Workspace::new();
     let output = workspace.shell(&format!(
         "{TEST} -w broadcast --node-count 2 --time-limit 2 --settle 0 --rate 2 --latency 20 --nemesis partition --nemesis-interval 1 \
-         --shrink --budget 1h --bin python3 -- \"{ROOT}/tests/fixtures/udp_once.py\""
+         --shrink --bin python3 -- \"{ROOT}/tests/fixtures/udp_once.py\""
     ));
     let line = |output: &CommandOutput, word| {
         output.stdout.lines().rfind(|line| line.contains(word)).unwrap().to_owned()

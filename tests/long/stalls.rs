@@ -25,7 +25,7 @@ fn a_lost_update_is_found_shown_shrunk_and_repeated() {
     let Some(workspace) = with_counter() else { return };
     assert_eq!(test(&workspace, "--seeds 0..5").code, 0, "without stalls no requests overlap");
 
-    let failure = test(&workspace, "--nemesis stall --seeds 0..20 --shrink --budget 1h");
+    let failure = test(&workspace, "--nemesis stall --seeds 0..20 --shrink");
     assert_eq!(failure.code, 1, "{failure:?}");
     assert!(failure.contains("stalls for") && failure.contains("before write"), "{}", failure.stdout);
 
@@ -73,7 +73,7 @@ fn a_run_with_stalls_repeats_and_has_further_stops_only_during_the_fault() {
 #[test]
 fn a_kill_hits_a_thread_that_is_about_to_write() {
     let Some(workspace) = with_counter() else { return };
-    let output = test(&workspace, "--nemesis kill-in-stall --seeds 0..5 --shrink --budget 1h -- lock");
+    let output = test(&workspace, "--nemesis kill-in-stall --seeds 0..5 --shrink -- lock");
     assert_eq!(output.code, 1, "the counter is only in memory: {output:?}");
     assert!(output.contains("n0 is killed during a stall"), "{}", output.stdout);
 }

@@ -54,7 +54,7 @@ fn a_program_that_reports_when_it_is_idle_is_deterministic() {
 #[test]
 fn a_failure_is_saved_shrunk_and_repeated_with_the_program() {
     let workspace = Workspace::new();
-    let output = echo(&workspace, &["--shrink", "--budget", "1h"], "dies");
+    let output = echo(&workspace, &["--shrink"], "dies");
     assert_eq!(output.code, 1, "{output:?}");
     assert!(output.contains("ended (exit status: 3); it wrote to stderr: out of ideas"), "{output:?}");
     assert!(output.contains(" -> 3\n"), "three requests are needed: {output:?}");
@@ -501,7 +501,7 @@ fn a_forked_process_behaves_like_a_new_one() {
         let trouble = ["--nemesis", "partition,crash", "--nemesis-interval", "2", "--seeds", "0..2"];
         workspace.run_verbose(test.into_iter().chain(trouble).chain(more.iter().copied()).chain(program(own)))
     };
-    let output = many("nothing", &["--shrink", "--budget", "1h"]);
+    let output = many("nothing", &["--shrink"]);
     if skip_without(&[TRACING]) {
         return;
     }

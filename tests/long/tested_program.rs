@@ -110,7 +110,7 @@ fn a_correct_program_passes_the_smaller_scenario() {
         return;
     }
     let workspace = workspace();
-    let output = run(&workspace, &format!("shrink line.json --budget 1h --out small.json {LAZY}"));
+    let output = run(&workspace, &format!("shrink line.json --out small.json {LAZY}"));
     assert!(output.code == 0 && output.contains("operations      7 -> 1"), "{output:?}");
     let correct = run(&workspace, "run small.json --bin python3 --virtual -- node.py");
     assert!(
@@ -128,7 +128,7 @@ fn every_saved_scenario_has_its_program_as_data() {
     let workspace = workspace();
     let swept = run(&workspace, &format!("sweep line.json --seeds 0..1 {LAZY} it's;"));
     let saved = swept.row("saved");
-    run(&workspace, &format!("shrink {saved} --budget 1s --out small.json {LAZY} it's;"));
+    run(&workspace, &format!("shrink {saved} --budget 3runs --out small.json {LAZY} it's;"));
     workspace.write("checked.json", run(&workspace, &format!("check {saved}")).stdout);
     for file in [saved, "small.json", "checked.json"] {
         let mut scenario: Value = serde_json::from_str(&workspace.read(file)).unwrap();

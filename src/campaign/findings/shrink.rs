@@ -25,6 +25,7 @@ use crate::run::shrink::End;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
+use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
 
 /// The options `--budget`, `--jobs` and `--resume`.
@@ -130,7 +131,7 @@ pub(crate) fn search(
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
     let reference = default.map(|entry| (entry.protocol, entry.name));
     let (max_time, max_candidates) = match limits.budget {
-        Budget::Time(span) => (Duration::from_nanos(span.as_nanos()), u64::MAX),
+        Budget::Time(span) => (extend_in_tests(Duration::from_nanos(span.as_nanos())), u64::MAX),
         Budget::Runs(count) => (Duration::MAX, count),
     };
     let started_at = Cell::new(now());

@@ -13,6 +13,7 @@ use crate::process::{Program, ProgramPool};
 use crate::registry::Protocols;
 use crate::scenario::Date;
 use crate::scenario::document::ScenarioError;
+use crate::test_mode::freeze_in_tests;
 
 impl ExternalProgramArgs {
     /// Returns the program of `--bin`.
@@ -104,5 +105,5 @@ impl ExternalProgramArgs {
 )]
 fn coming_midnight() -> Date {
     let since_1970 = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    Date::midnight_after(since_1970.unwrap_or_default().as_secs())
+    Date::midnight_after(freeze_in_tests(since_1970.unwrap_or_default()).as_secs())
 }

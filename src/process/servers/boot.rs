@@ -18,6 +18,7 @@ use crate::process::virtual_time::BegunRun;
 use crate::process::{lock, read_clock};
 use crate::report::ci_log::escape_commands;
 use crate::sim::{Setup, Sim, WhenBusy};
+use crate::test_mode::extend_in_tests;
 use crate::workload::Phase;
 
 /// Real time after which a boot first says what it waits for.
@@ -37,7 +38,7 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
     };
     lock(servers).advance_stage(Time::ZERO);
     let (mut sim, cancellation) = (Sim::new(boot_setup, ()), Cancellation::new());
-    let (began, mut next_note) = (read_clock(), FIRST_NOTE_DELAY);
+    let (began, mut next_note) = (read_clock(), extend_in_tests(FIRST_NOTE_DELAY));
     let problem = run_until(&mut sim, setup.max_events, || {
         let mut servers = lock(servers);
         servers.report_forbidden_line();

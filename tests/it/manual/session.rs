@@ -69,9 +69,7 @@ impl Session {
                 output.stderr
             );
 
-            // The stand-in for rumormill adds this option, and printed commands repeat it.
-            let printed = output.stdout.replace(" --budget 1h", "");
-            updated += &format!("$ {command}{}", if is_exact { &printed } else { &shown });
+            updated += &format!("$ {command}{}", if is_exact { &output.stdout } else { &shown });
             if is_exact && let Some(name) = command.split_whitespace().find(|word| word.ends_with(".svg")) {
                 let drawing = self.workspace.read(&self.resolve(name));
                 expect_file![root().join("docs/images").join(name)].assert_eq(&drawing);

@@ -113,8 +113,7 @@ fn runs_that_log_differently_are_the_same_run() {
 #[test]
 fn searches_log_only_the_run_that_they_report() {
     let Some(workspace) = workspace(&["a", "wrong"]) else { return };
-    for command in ["shrink talk.json --budget 1h", "why talk.json --samples 1 --grid 1", "explore talk.json"]
-    {
+    for command in ["shrink talk.json", "why talk.json --samples 1 --grid 1", "explore talk.json"] {
         let output = run(&workspace, &format!("{command} --log-stderr"), "");
         assert_eq!(output.stderr.matches(": got wrong\n").count(), 1, "{output:?}");
         assert_eq!(output.stderr.contains(": got a\n"), !command.starts_with("shrink"), "{output:?}");

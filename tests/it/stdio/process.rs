@@ -237,7 +237,8 @@ fn a_closed_stdout_ends_the_process_without_an_error() {
         drop(child.stdout.take());
         // The process only notices a closed stdout when it writes. Its stdin stays open.
         let mut stdin = child.stdin.take().expect("it is piped");
-        let ended = (0..2_000).any(|_| {
+        let began = Instant::now();
+        let ended = std::iter::repeat(()).take_while(|()| began.elapsed() < TIMEOUT).any(|()| {
             if period == "null" {
                 // This fails when the process has ended.
                 _ = stdin.write_all(read.as_bytes());

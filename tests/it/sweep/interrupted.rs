@@ -96,21 +96,6 @@ fn an_interrupted_sweep_prints_how_to_continue() {
 }
 
 #[test]
-fn an_interrupted_sweep_without_a_folder_prints_partial_results() {
-    let workspace = Workspace::new();
-    let line = format!(
-        "\"$RUMORMILL\" {} & pid=$!; sleep 1.5; kill -INT $pid; wait $pid",
-        LONG.replace("--out kept", "")
-    );
-    let output = workspace.shell(&line.replace("0..200", "0..1000000"));
-    assert!(
-        output.code == 130 && output.stdout.starts_with("UNKNOWN  The sweep is not complete: "),
-        "{output:?}"
-    );
-    assert!(output.stderr.contains("of 1000000 runs; with --out DIR they would be stored"), "{output:?}");
-}
-
-#[test]
 fn a_truncated_line_is_written_again() {
     let workspace = workspace();
     let words = "--seeds 0..12 --vary network.loss=0,0.3 --out kept";

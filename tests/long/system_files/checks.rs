@@ -13,7 +13,7 @@ fn a_failure_shrinks_to_the_cited_request_and_the_settings_that_it_needs() {
     else {
         return;
     };
-    let output = run(&workspace, "test --seeds 0..8 --fail-fast --shrink --budget 1h --html page.html");
+    let output = run(&workspace, "test --seeds 0..8 --fail-fast --shrink --html page.html");
     assert_says(
         &output,
         1,

@@ -85,7 +85,7 @@ fn each_strategy_draws_them_and_one_remains_after_shrinking() {
             let output = run(
                 &workspace,
                 &format!(
-                    "test --nemesis {strategy}{kind} --nemesis-interval 0.5 --seeds 0..20 --fail-fast --shrink --budget 1h"
+                    "test --nemesis {strategy}{kind} --nemesis-interval 0.5 --seeds 0..20 --fail-fast --shrink"
                 ),
             );
             assert_says(&output, 1, &[words]);
@@ -103,7 +103,7 @@ fn each_strategy_draws_silent_drops_and_one_remains_after_shrinking() {
     assert_says(&run(&workspace, "test"), 0, &[]);
     for strategy in ["swarm", "reactive"] {
         let test = format!("test --nemesis silent-drop,{strategy} --nemesis-interval 0.5 --seeds 0..20");
-        let output = run(&workspace, &format!("{test} --fail-fast --shrink --budget 1h"));
+        let output = run(&workspace, &format!("{test} --fail-fast --shrink"));
         assert_says(&output, 1, &["a silently dropped connection"]);
         assert_eq!(read_saved(&workspace, &output)["faults"].as_array().unwrap().len(), 1, "{output:?}");
     }

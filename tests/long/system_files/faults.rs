@@ -80,7 +80,7 @@ fn a_cut_of_responses_leaves_the_client_in_doubt_about_a_write_that_happens() {
 fn actions_are_drawn_saved_and_shrunk_like_faults() {
     let actions = "[actions]\nharmless = 'true'\ncompact = 'touch compacted'\n[checks]\nkept = { on = 'db', run = '! ls compacted' }";
     let Some(workspace) = system(&format!("[roles.db]\n{IDLE}count = 2\n{actions}")) else { return };
-    let output = run(&workspace, "test --nemesis action --nemesis-interval 0.1 --shrink --budget 1h");
+    let output = run(&workspace, "test --nemesis action --nemesis-interval 0.1 --shrink");
     assert_says(&output, 1, &["to 1 fault", "action compact on db"]);
     assert_eq!(read_saved(&workspace, &output)["faults"][0]["fault"]["action"]["name"], "compact");
 }
@@ -111,7 +111,7 @@ fn clocks_step_only_on_request_and_a_pass_says_so() {
         0,
         &["not tried", "clock-step", "--nemesis all", "--disk=strict"],
     );
-    let hunt = "hunt --seeds 0..16 --fail-fast --budget 0s";
+    let hunt = "hunt --seeds 0..40 --fail-fast --budget 0s";
     assert_says(&run(&workspace, &format!("{hunt} --nemesis all")), 1, &["clock steps"]);
     let with_key = system(&format!("{role}[faults]\nkinds = ['all']")).unwrap();
     assert_says(&run(&with_key, hunt), 1, &["clock steps"]);

@@ -303,7 +303,7 @@ fn a_failure_shrinks_to_its_request_and_passes_when_it_is_fixed() {
     else {
         return;
     };
-    let saved = read_saved(&workspace, &run(&workspace, "test --shrink --budget 1h"));
+    let saved = read_saved(&workspace, &run(&workspace, "test --shrink"));
     assert_eq!(saved["operations"].as_array().unwrap().len(), 1);
     let regress = || run(&workspace, "regress failures/*.small.json --neighbours 1");
     assert_says(&regress(), 1, &["is 2 times in `GET /`"]);

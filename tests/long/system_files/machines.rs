@@ -41,7 +41,7 @@ fn each_fault_finds_its_bug_alone_and_spares_the_right_program() {
     ] {
         let Some(workspace) = app(&format!("./user {mode}"), "") else { return };
         let test = format!("test --nemesis-interval 0.3 --settle 4 --fail-fast --nemesis {kind}");
-        let shrunk = run(&workspace, &format!("{test},swarm --seeds 0..40 --env BUG=1 --shrink --budget 1h"));
+        let shrunk = run(&workspace, &format!("{test},swarm --seeds 0..40 --env BUG=1 --shrink"));
         assert_says(&shrunk, 1, &[words]);
         assert_eq!(read_saved(&workspace, &shrunk)["faults"].as_array().unwrap().len(), 1, "{shrunk:?}");
 

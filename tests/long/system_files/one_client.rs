@@ -65,7 +65,7 @@ fn each_strategy_pauses_a_client_within_its_lease_and_one_pause_remains_after_sh
     assert_says(&run(&workspace, "test"), 0, &[]);
     for strategy in ["swarm", "reactive"] {
         let test = format!("test --nemesis one-client,{strategy} --nemesis-interval 0.5 --seeds 0..60");
-        let output = run(&workspace, &format!("{test} --fail-fast --shrink --budget 1h"));
+        let output = run(&workspace, &format!("{test} --fail-fast --shrink"));
         assert_says(&output, 1, &["a pause of one client"]);
         assert_eq!(read_saved(&workspace, &output)["faults"].as_array().unwrap().len(), 1, "{output:?}");
     }

@@ -69,7 +69,7 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
     let failure = run(&workspace, "test --nemesis kill-all --rate 2 --json");
     let (report, file) = (failure.json(), failure.json()["saved"][0].as_str().unwrap().to_owned());
     assert_eq!(run(&workspace, &format!("run {file} --json")).json()["digest"], report["digest"]);
-    let shrunk = run(&workspace, &format!("shrink {file} --out small.json --budget 1h"));
+    let shrunk = run(&workspace, &format!("shrink {file} --out small.json"));
     assert_eq!(read_saved(&workspace, &shrunk)["faults"][0]["fault"], json!({ "kill": ["db"] }));
     for (command, code, words) in [
         ("replay small.json", 0, "db"),

@@ -68,7 +68,7 @@ fn a_plain_hunt_finds_a_bad_shutdown() {
     let Some(workspace) = server("sh server.sh", "echo lost; exit", "[logs]\nnever = ['lost']") else {
         return;
     };
-    assert_says(&run(&workspace, "hunt --seeds 0..10 --fail-fast --budget 1h"), 1, &["needs stops"]);
+    assert_says(&run(&workspace, "hunt --seeds 0..40 --fail-fast"), 1, &["needs stops"]);
 }
 
 #[test]

@@ -107,7 +107,7 @@ fn shrinking_keeps_the_sentence_of_a_check_but_not_its_numbers() {
     let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{CLIENTS}[checks]\nc = '{check}'")) else {
         return;
     };
-    let output = run(&workspace, "test --shrink --budget 1h");
+    let output = run(&workspace, "test --shrink");
     assert_says(&output, 1, &["100% of order-1 is lost"]);
     assert_eq!(read_saved(&workspace, &output)["operations"].as_array().unwrap().len(), 1);
 }

@@ -99,6 +99,8 @@ fn compare_runs(nodes: &str, runs: u32) -> Outcome {
     output(
         script
             .env("RUMORMILL", built("rumormill"))
+            // With sockets, runs before and after midnight would differ.
+            .env("RUMORMILL_TEST_MODE", "1")
             .env("RUNS", runs.to_string())
             .arg("0")
             .args(nodes.split(' ')),
