@@ -20,7 +20,25 @@ jobs:
       - run: rustup component add clippy rustfmt
       - run: .ci/run
 
-  # Only the gate runs tests. These jobs compile everything for the other platforms, and with the oldest supported Rust.
+  # The two commands of the README, on the machines where newcomers try them. Tests that cannot run there skip themselves.
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: macos-latest, container: "" }
+          - { runner: ubuntu-24.04-arm, container: "" }
+          - { runner: ubuntu-latest, container: "rust:1" }
+    runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - run: cargo run --locked -- run scenarios/quickstart.json
+      - run: cargo test --locked --no-fail-fast
+
+  # These jobs type-check everything, also the long suites, for the other platforms and with the oldest supported Rust.
   compile:
     strategy:
       fail-fast: false
@@ -28,6 +46,7 @@ jobs:
         include:
           - { runner: macos-latest, rust: stable }
           - { runner: ubuntu-24.04-arm, rust: stable }
+          - { runner: windows-latest, rust: stable }
           - { runner: ubuntu-latest, rust: "1.91" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
