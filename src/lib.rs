@@ -92,6 +92,7 @@
 //! impls stay, and traits get no new required items. What nodes, judges and observers are given, such as [`ErrorCode`](node::ErrorCode), also
 //! gets no new variants and fields. Other structs may get new fields and other enums new variants, so write `..` and `_` in patterns. Later
 //! versions also read the files of released versions. `docs/reference/formats.md` has the complete promise.
+#![cfg_attr(not(unix), expect(dead_code, unused_imports, reason = "programs can only be run on Unix"))]
 
 #[cfg(feature = "cli")]
 mod atomic_file;

@@ -46,7 +46,8 @@ jobs:
         include:
           - { runner: macos-latest, rust: stable }
           - { runner: ubuntu-24.04-arm, rust: stable }
-          - { runner: windows-latest, rust: stable }
+          # The tasks of maintainers need Unix.
+          - { runner: windows-latest, rust: stable, options: --exclude xtask }
           - { runner: ubuntu-latest, rust: "1.91" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
@@ -55,4 +56,4 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal
-      - run: cargo +${{ matrix.rust }} check --workspace --all-targets --locked
+      - run: cargo +${{ matrix.rust }} check --workspace --all-targets --locked ${{ matrix.options }}

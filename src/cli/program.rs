@@ -2,8 +2,6 @@
 //!
 //! They are declared here for all commands. A [`SavedProgram`] is their value in a file, and [`to_words`] prints it back as options.
 
-#![cfg_attr(not(unix), expect(dead_code, unused_imports, reason = "programs can only be run on Unix"))]
-
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
