@@ -3,7 +3,9 @@
 use rumormill::data_folder::DataFolder;
 use serde_json::{Value, json};
 
-use crate::program::{CommandOutput, TIMEOUT, TRACING, Workspace, example, fixed_command, skip_without};
+use crate::program::{
+    BASIC_TRACING, CommandOutput, TIMEOUT, Workspace, example, fixed_command, skip_without,
+};
 
 /// A file of format 1, which every later version must read. Its checksum is that of Python's `zlib.crc32`.
 const FORMAT_1: &str = r#"{"format":1,"crc32":1185195447,"data":{"protocol":"gossip","node":"n0","nodes":["n0"],"created_ns":1767225600000000000,"starts":1,"state":[42]}}"#;
@@ -71,7 +73,7 @@ fn a_folder_in_use_is_refused() {
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn served_caspaxos_survives_power_losses_only_with_a_folder() {
-    if skip_without(&[TRACING]) {
+    if skip_without(&[BASIC_TRACING]) {
         return;
     }
     let scenario = json!({

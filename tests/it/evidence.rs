@@ -162,7 +162,7 @@ fn evidence_names_the_node_and_the_time_and_numbers_operations_as_traces_do() {
 mod programs {
     use serde_json::{Value as Json, json};
 
-    use crate::program::{TRACING, Workspace, skip_without};
+    use crate::program::{BASIC_TRACING, Workspace, skip_without};
 
     /// Echoes, but n1 answers wrongly, or exits if the program has an argument.
     const NODE: &str = r#"
@@ -180,7 +180,7 @@ for line in sys.stdin:
 
     #[test]
     fn reports_and_traces_have_the_evidence_in_real_and_virtual_time() {
-        if skip_without(&["python3", TRACING]) {
+        if skip_without(&["python3", BASIC_TRACING]) {
             return;
         }
         let workspace = Workspace::with("node.py", NODE);

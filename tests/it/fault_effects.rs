@@ -1,6 +1,6 @@
 //! What a pass says about faults: it counts those that took effect, each under its own name, and claims nothing about the others.
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::root;
 
 /// Takes a node down forever.
@@ -92,7 +92,7 @@ fn a_command_that_ends_before_the_first_fault_is_told_to_shorten_the_delay() {
 
 #[test]
 fn values_need_not_reach_a_program_that_is_gone() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let (node, gone) = (root().join("examples/broadcast.py"), format!("--set={GONE}"));

@@ -3,7 +3,7 @@
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 
-use crate::program::{CommandOutput, NON_UTF8_NAMES, TRACING, Workspace, skip_without};
+use crate::program::{BASIC_TRACING, CommandOutput, NON_UTF8_NAMES, Workspace, skip_without};
 
 /// A right-to-left override: a terminal shows the text after it in reverse order.
 const OVERRIDE: char = '\u{202e}';
@@ -117,7 +117,7 @@ for line in sys.stdin:
 
 #[test]
 fn a_trace_keeps_error_codes_of_the_node() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", REFUSES);
@@ -132,7 +132,7 @@ fn a_trace_keeps_error_codes_of_the_node() {
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #[test]
 fn a_program_for_another_system_is_named() {
-    if skip_without(&[TRACING]) {
+    if skip_without(&[BASIC_TRACING]) {
         return;
     }
     let (workspace, loader) = (Workspace::new(), b"/lib64/ld-linux-x86-64.so.2");

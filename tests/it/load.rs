@@ -15,7 +15,7 @@ use rumormill::workload::unique_ids::{Request, Response, UniqueIds};
 use rumormill::workload::{Metric, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{BASIC_TRACING, CommandOutput, Workspace, skip_without};
 use crate::support::{few_or_many, root};
 
 /// A correct node that answers each request after a delay, and handles any number of requests at once.
@@ -197,7 +197,7 @@ fn assert_slow_pass(output: &CommandOutput, case: &str) {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn slow_programs_pass_every_workload_in_virtual_time() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     for seconds in ["0.01", "0.2"] {

@@ -7,7 +7,7 @@ use std::process::Output;
 
 use serde_json::Value as Json;
 
-use crate::program::{TRACING, fixed_command, skip_without};
+use crate::program::{BASIC_TRACING, fixed_command, skip_without};
 use crate::support::root;
 
 /// Runs the program in a folder.
@@ -268,7 +268,7 @@ fn a_page_has_the_end_of_a_long_log_before_its_failure() {
     use base64::Engine as _;
     use std::io::Read as _;
 
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let workspace = tempfile::tempdir().unwrap();

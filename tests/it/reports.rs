@@ -8,7 +8,7 @@ use rumormill::sim::{Cause, Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Metric;
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root, run_for};
 
 /// Creates a node in Python with the library in contrib/nodes, from a statement per type of message. A statement can use `node`, `values`
@@ -57,7 +57,7 @@ fn one_value_scenario(nodes: u32, more: &str) -> String {
 
 #[test]
 fn a_discarded_value_is_reported_as_received_but_never_read() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     // n1 also receives a count that equals the value. That proves nothing.
@@ -84,7 +84,7 @@ fn with_bound(scenario: &str, bound: &str) -> String {
 
 #[test]
 fn time_to_all_is_measured_from_messages_and_reads() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let keeps = ("tell", "values.append(body['value'])");
@@ -283,7 +283,7 @@ fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
 
 #[test]
 fn bytes_are_those_of_the_lines_that_a_program_prints() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let workspace = python_node(&[READ, BROADCAST, ("tell", "values.append(body['value'])")]);
@@ -303,7 +303,7 @@ fn bytes_are_those_of_the_lines_that_a_program_prints() {
 
 #[test]
 fn a_report_explains_a_lost_value_consistently() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let workspace = python_node(&[READ, BROADCAST, ("tell", "values.append(body['value'])")]);
@@ -341,7 +341,7 @@ for line in sys.stdin:
 
 #[test]
 fn the_error_of_a_handler_is_shown() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", SURVIVES);
@@ -392,7 +392,7 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
 
 #[test]
 fn a_report_says_why_maelstrom_differs() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let write = ("write", "node.reply(msg, type='write_ok')");

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::program::{CommandOutput, TRACING, Workspace, program, skip_without};
+use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, program, skip_without};
 use crate::support::{few_or_many, root};
 
 /// Options of `test` under which gossip loses values in some seeds.
@@ -301,7 +301,7 @@ fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
 
 #[test]
 fn a_failure_shows_the_log_of_its_node_and_no_later_fault() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let scenario = r#"{ "name": "s", "nodes": 2, "protocol": { "echo": {} }, "workload": { "echo": { "time_limit": "4s" } },
@@ -340,7 +340,7 @@ fn a_failure_in_real_time_is_explained_too() {
 
 #[test]
 fn a_cycle_of_transactions_is_listed_step_by_step() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let workspace = Workspace::with("node.py", LOCAL_STORE);

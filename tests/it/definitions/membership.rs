@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::{Choices, Run, names, quantile, text};
-use crate::program::{TRACING, Workspace, skip_without};
+use crate::program::{BASIC_TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root};
 
 /// What an outsider knows after each line of the trace.
@@ -325,7 +325,7 @@ fn false_alarms_count_only_between_live_nodes() {
 #[cfg(unix)]
 #[test]
 fn lists_that_clients_read_too_late_give_no_times() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let scenario = json!({

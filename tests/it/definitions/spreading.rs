@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::{Choices, Run, names, quantile, text};
-use crate::program::{TRACING, Workspace, skip_without};
+use crate::program::{BASIC_TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root};
 
 /// What an outsider knows about one value.
@@ -186,7 +186,7 @@ fn figures_of_random_runs_match_their_traces() {
 #[cfg(unix)]
 #[test]
 fn values_that_only_reads_show_have_no_time_to_all() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     const PROGRAM: &str = "

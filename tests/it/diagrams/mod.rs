@@ -6,7 +6,7 @@ use rumormill::protocol::flood::Flood;
 use rumormill::run::{of, read};
 use rumormill::watch::sequence_diagram::SequenceDiagram;
 
-use crate::program::{TRACING, Workspace, skip_without};
+use crate::program::{BASIC_TRACING, Workspace, skip_without};
 use crate::support::root;
 
 mod connections;
@@ -77,7 +77,7 @@ fn retries_are_folded_and_a_crash_ends_a_lane() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
-    if skip_without(&["python3", TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let scenario = r#"{ "name": "stale", "nodes": 3, "protocol": { "caspaxos": {} }, "workload": { "lin-kv": { "time_limit": "4s" } },

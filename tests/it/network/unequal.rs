@@ -15,7 +15,7 @@ use rumormill::workload::{Metric, Verdict};
 use rumormill::{ByteSize, NodeId};
 use serde_json::{Value, json};
 
-use crate::program::Workspace;
+use crate::program::{BASIC_TRACING, Workspace, skip_without};
 
 /// Returns a scenario in which n0 floods one value along a line of 11 nodes without retries, with `changes` merged in.
 fn flood(changes: &Value) -> Value {
@@ -432,7 +432,7 @@ fn a_cluster_in_a_test_has_the_same_settings() {
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn programs_get_real_texts_whose_copies_are_counted() {
-    if crate::program::skip_without(&["python3", crate::program::TRACING]) {
+    if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
     let workspace = Workspace::new();
