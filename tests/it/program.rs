@@ -75,6 +75,10 @@ pub(crate) fn search_path() -> &'static OsString {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("python");
         let Some(python) = python_interpreter(&inherited) else { return inherited };
+        // The gate has the folder in its PATH already, and the link must not point to itself.
+        if python.parent().and_then(|parent| parent.canonicalize().ok()) == folder.canonicalize().ok() {
+            return inherited;
+        }
         let link = folder.join("python3");
         #[cfg(unix)]
         if std::fs::read_link(&link).ok().as_ref() != Some(&python) {
