@@ -347,14 +347,20 @@ pub mod value {
 
 /// The built-in protocols, and the registry of all protocols by name.
 pub mod protocol {
+    #[cfg(not(feature = "cli"))]
+    #[doc(hidden)]
+    pub use rumormill_core::protocol::built_in;
     #[doc(inline)]
     pub use rumormill_core::protocol::gossip;
     #[doc(hidden)]
     pub use rumormill_core::protocol::{
-        CompiledProtocol, SettingsSchemas, built_in, caspaxos, compile, counter, echo, exchange, flood,
-        g_set, gossipsub, heartbeat, knobs, kv_counter, log, plumtree, push_pull, relay, rumors, swim, txn,
+        CompiledProtocol, SettingsSchemas, caspaxos, compile, counter, echo, exchange, flood, g_set,
+        gossipsub, heartbeat, knobs, kv_counter, log, plumtree, push_pull, relay, rumors, swim, txn,
         unique_ids,
     };
+    #[cfg(feature = "cli")]
+    #[doc(hidden)]
+    pub use rumormill_protocols::built_in;
 
     #[cfg(feature = "cli")]
     #[doc(hidden)]

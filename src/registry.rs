@@ -96,7 +96,7 @@ impl Protocols {
     where
         N: Node<Workload: Workload, Config: JsonSchema>,
     {
-        self.add::<N>(name, compile::<N>());
+        self.insert::<N>(name, compile::<N>());
         self
     }
 
@@ -195,10 +195,8 @@ impl Protocols {
         };
         self.0.iter().enumerate().filter(is_first).map(|(_, entry)| entry)
     }
-}
 
-impl Registry for Protocols {
-    fn add<N: Node<Workload: Workload>>(&mut self, name: &'static str, compiled: CompiledProtocol) {
+    fn insert<N: Node<Workload: Workload>>(&mut self, name: &'static str, compiled: CompiledProtocol) {
         // Programs could use the name of a placeholder before it existed.
         self.0.retain(|entry| {
             entry.about != placeholder::ABOUT || ![name, N::Workload::NAME].contains(&entry.name)
@@ -220,6 +218,12 @@ impl Registry for Protocols {
             #[cfg(unix)]
             judge: erase_workload::<N::Workload>(),
         });
+    }
+}
+
+impl Registry for Protocols {
+    fn add<N: Node<Workload: Workload, Config: JsonSchema>>(&mut self, name: &'static str) {
+        self.insert::<N>(name, rumormill_protocols::built_in(name));
     }
 }
 

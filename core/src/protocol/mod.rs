@@ -77,9 +77,9 @@ pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> CompiledPro
 pub fn built_in(name: &str) -> CompiledProtocol {
     struct Search<'a>(&'a str, Option<CompiledProtocol>);
     impl Registry for Search<'_> {
-        fn add<N: Node<Workload: Workload>>(&mut self, name: &'static str, compiled: CompiledProtocol) {
+        fn add<N: Node<Workload: Workload, Config: JsonSchema>>(&mut self, name: &'static str) {
             if name == self.0 {
-                self.1 = Some(compiled);
+                self.1 = Some(compile::<N>());
             }
         }
     }

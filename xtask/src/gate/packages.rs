@@ -1,4 +1,4 @@
-//! The step that checks what is distributed: the four crates, the wheel and the archive. It compiles nothing.
+//! The step that checks what is distributed: the five crates, the wheel and the archive. It compiles nothing.
 //!
 //! It runs the two scripts that docs/guides/installing.md shows.
 
@@ -13,7 +13,8 @@ const MACOS_WHEEL: &str =
 
 /// Lists the files of the crates. Packages the program that the tests have built, installs it, and runs it without Rust.
 pub(super) fn check_packages() -> Outcome {
-    for package in ["rumormill", "rumormill-core", "rumormill-linux", "rumormill-node"] {
+    for package in ["rumormill", "rumormill-core", "rumormill-linux", "rumormill-node", "rumormill-protocols"]
+    {
         let list =
             output(command("cargo").args(["package", "--list", "--locked", "--allow-dirty", "-p", package]))?;
         if let Some(missing) = REQUIRED_FILES.iter().find(|name| !list.lines().any(|file| file == **name)) {

@@ -1,0 +1,16 @@
+//! The simulator, compiled for each built-in protocol.
+//!
+//! The source of the protocols is in `rumormill-core`. Generic code is compiled in the crate that uses it,
+//! and this crate does nothing but use it.
+
+use rumormill_core::protocol::CompiledProtocol;
+
+/// Returns the built-in protocol with this name.
+///
+/// # Panics
+/// If there is no built-in protocol with this name.
+// Inlining would compile all copies again in the calling crate.
+#[inline(never)]
+pub fn built_in(name: &str) -> CompiledProtocol {
+    rumormill_core::protocol::built_in(name)
+}
