@@ -68,7 +68,6 @@ pub use crate::sim::reactive::reactor::Reactor;
 pub use crate::sim::reactive::steering::{FaultDriver, SharedDriver, Steering, count_restarts};
 pub use crate::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
 pub use crate::watch::connections::is_tcp_segment;
-pub use crate::watch::log_files::is_log_file;
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::selection::analysis::MIN_HANG;
 pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Selection, Shape, Timeline};

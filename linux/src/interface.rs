@@ -1,6 +1,6 @@
 //! What a run and its traced nodes tell each other. These are plain data, on every platform.
 
-use rumormill_core::node::wire::JsonBody as Body;
+use rumormill_node::node::wire::JsonBody as Body;
 
 mod caveat;
 mod child_exit;

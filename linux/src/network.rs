@@ -9,10 +9,10 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use nix::libc;
-use rumormill_core::base::hash::IndexMap;
-use rumormill_core::base::id::NodeId;
-use rumormill_core::internal::ResetMoment;
-use rumormill_core::node::wire::JsonBody as Body;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::internal::ResetMoment;
+use rumormill_node::node::wire::JsonBody as Body;
 
 use crate::{
     Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, MachineOptions, Subnet, message_bytes,

@@ -5,7 +5,7 @@
 
 use std::io;
 
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use crate::machine::ids::Ids;
 use crate::machine::process::Process;

@@ -7,10 +7,10 @@ use std::net::SocketAddr;
 use std::process::ExitStatus;
 use std::sync::Arc;
 
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::time::Time;
-use rumormill_core::internal::ThreadStall;
-use rumormill_core::node::wire::JsonBody as Body;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::time::Time;
+use rumormill_node::node::kernel::ThreadStall;
+use rumormill_node::node::wire::JsonBody as Body;
 use rustix::process::Pid;
 use rustix::thread::{CpuSet, sched_setaffinity};
 

@@ -1,9 +1,11 @@
-//! What the simulator needs from this crate, but does not re-export. Nothing here is promised to users.
+//! What the simulator and the tracer need from this crate, but does not re-export. Nothing here is promised to users.
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 use crate::node::file_operation::FileOperation;
 use crate::node::kernel::ThreadStall;
 use crate::node::log::LogQueue;
+pub use crate::node::log_files::is_log_file;
+pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
 use crate::node::{ClusterState, Context, Node, QueuedEffect, View};
 
 /// Returns the queue to which a handler's notes go, if they are read.

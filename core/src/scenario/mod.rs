@@ -23,7 +23,6 @@ use crate::sim::network::{NetworkConfig, Profile};
 use crate::workload::has_sized_values;
 use crate::workload::load::Load;
 
-mod date;
 #[doc(hidden)]
 pub mod document;
 pub mod draw;
@@ -44,7 +43,6 @@ pub mod tested_program;
 mod types;
 mod validation;
 
-pub use date::Date;
 use document::{Document, Item, Raw, ScenarioError};
 use expect::Expect;
 pub use graph::TopologySeed;
@@ -52,6 +50,7 @@ use groups::NodeGroup;
 use links::Links;
 pub use load_ranges::LoadRanges;
 use regions::Regions;
+pub use rumormill_node::base::date::Date;
 
 // Names in earlier releases.
 #[doc(hidden)]

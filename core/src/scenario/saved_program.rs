@@ -1,6 +1,7 @@
 //! The key `tested_program`: the external program from whose run a scenario was saved, so that users do not replay a built-in protocol by
 //! mistake. It is used only in messages: a scenario file never starts a program.
 
+pub use rumormill_node::internal::DiskModel;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -85,16 +86,6 @@ pub struct SavedDisk {
     /// The value of `--grace`: a power loss may take the writes that were acknowledged at most this long before it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grace: Option<Span>,
-}
-
-/// Which states a power loss may leave on the disk of a program.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum DiskModel {
-    /// As on ext4: changes of folders reach the disk in order, and blocks are allocated late. Pages are not torn.
-    Ordered,
-    /// All that POSIX permits: only a sync of its folder protects a name. Writes are torn at sectors, and appends may leave zeros.
-    Strict,
 }
 
 impl SavedDisk {

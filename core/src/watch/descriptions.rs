@@ -6,6 +6,7 @@ use serde_json::value::RawValue;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeSet;
+pub use crate::base::rounded::format_seconds;
 use crate::base::rounded::{format_span, format_time};
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
@@ -174,11 +175,6 @@ pub(super) fn describe_drop(cause: Cause) -> String {
         Cause::Unread => "receiver did not read it".to_owned(),
         Cause::UnderWay => "still in flight at the end of the run".to_owned(),
     }
-}
-
-/// Returns a timestamp in seconds with three decimals.
-pub fn format_seconds(time: Time) -> String {
-    format!("{:.3}s", time.as_nanos() as f64 / 1e9)
 }
 
 #[cfg(test)]

@@ -8,7 +8,6 @@ pub mod descriptions;
 pub mod durable_copies;
 mod event_fields;
 pub mod export;
-pub(crate) mod log_files;
 pub(crate) mod log_sink;
 pub mod lost_values;
 pub mod recording;

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, MutexGuard};
 
 use nix::libc;
-use rumormill_core::base::hash::{IndexMap, IndexSet};
-use rumormill_core::internal::SyncOutcome;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::node::program_disks::SyncOutcome;
 
 use super::disks::{Disk, Disks, Inode, SharedDisk, SyncTarget, WHOLE_FILE, with_rights};
 use super::host::SharedHost;

@@ -6,14 +6,14 @@
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::base::hash::IndexMap;
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::rng::Stream;
-use rumormill_core::base::text::format_count;
-use rumormill_core::base::time::Time;
-use rumormill_core::internal::{DataLoss, ProgramDisks, SyncOutcome};
-use rumormill_core::sim::FileOperation;
-use rumormill_core::watch::descriptions::format_seconds;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::rng::Stream;
+use rumormill_node::base::rounded::format_seconds;
+use rumormill_node::base::text::format_count;
+use rumormill_node::base::time::Time;
+use rumormill_node::node::file_operation::FileOperation;
+use rumormill_node::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 
 use crate::system::lock;
 use crate::{DiskOptions, Incarnation, MachineOptions, PrivatePaths};

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rumormill_core::base::hash::{IndexMap, IndexSet};
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::text::printable;
-use rumormill_core::base::time::Time;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::text::printable;
+use rumormill_node::base::time::Time;
 
 use super::disks::Disks;
 use crate::Subnet;

@@ -5,7 +5,7 @@ use std::io::{Seek as _, SeekFrom};
 use std::os::fd::OwnedFd;
 
 use nix::libc::{EFAULT, EINVAL};
-use rumormill_core::base::time::Time;
+use rumormill_node::base::time::Time;
 
 use crate::machine::kernel_files::Reader;
 use crate::machine::proc_files::{ProcFile, count_whole_entries, to_real_path};

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use rumormill_core::base::time::Span;
-use rumormill_core::internal::DiskModel;
+use rumormill_node::base::time::Span;
+use rumormill_node::internal::DiskModel;
 
 /// The settings of every node's disk.
 #[derive(Clone, Debug)]

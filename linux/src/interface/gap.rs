@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use rumormill_core::base::id::NodeId;
+use rumormill_node::base::id::NodeId;
 
 /// Number of gaps that a warning names.
 const MAX_NAMED_GAPS: usize = 8;

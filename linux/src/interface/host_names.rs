@@ -1,6 +1,6 @@
 //! The names by which programs know the nodes of a run.
 
-use rumormill_core::base::id::NodeId;
+use rumormill_node::base::id::NodeId;
 
 /// The names of nodes. A node may have several, and the first is its host name. Its id, such as "n3", always leads to it, too.
 #[derive(Clone, Debug, Default)]

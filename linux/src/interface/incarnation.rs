@@ -2,9 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::rng::Key;
-use rumormill_core::scenario::Date;
+use rumormill_node::base::date::Date;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::rng::Key;
 
 /// The id of the host of the first client program. It gives the address 10.128.0.1, and exceeds the id of every traced node.
 pub const FIRST_CLIENT_HOST: u32 = 1 << 15;

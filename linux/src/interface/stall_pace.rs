@@ -1,7 +1,7 @@
 //! Draws which system calls stall during a `stall` fault. This module knows no threads.
 
-use rumormill_core::base::rng::{Key, Stream};
-use rumormill_core::base::time::Span;
+use rumormill_node::base::rng::{Key, Stream};
+use rumormill_node::base::time::Span;
 
 /// The shortest stall is the longest one after this many halvings.
 const HALVINGS: u64 = 10;

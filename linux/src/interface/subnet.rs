@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::base::id::NodeId;
+use rumormill_node::base::id::NodeId;
 
 use super::incarnation::node_address;
 use crate::system::lock;

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use rumormill_core::base::id::NodeId;
+use rumormill_node::base::id::NodeId;
 
 /// Something in a node that cannot go on.
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@
 
 use std::io;
 
-use rumormill_core::scenario::Date;
+use rumormill_node::base::date::Date;
 
 use super::elf::ElfImage;
 use crate::ptrace::memory::{Mapping, Memory, NANOS_PER_SECOND, read_mappings};

@@ -3,7 +3,7 @@
 //!
 //! Process groups and sessions have the id of their first process, as in Linux. This module does not know which calls carry ids.
 
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 use rustix::process::{Pid, getpgid};
 
 use crate::Incarnation;
@@ -185,7 +185,7 @@ pub(crate) fn parent_of(process: i32) -> Option<i32> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_core::base::id::NodeId;
+    use rumormill_node::base::id::NodeId;
 
     fn ids(node: u32, restart_count: u32) -> Ids {
         Ids::new(Incarnation { seed: 7, restart_count, ..Incarnation::first(NodeId(node)) }, 100)

@@ -1,7 +1,7 @@
 //! What the kernel of a node keeps from its boot to the next power loss. It outlives the node's processes.
 
-use rumormill_core::base::rng::Key;
-use rumormill_core::base::time::Time;
+use rumormill_node::base::rng::Key;
+use rumormill_node::base::time::Time;
 
 use super::clocks::FIRST_UPTIME_NANOS;
 use super::private_names::PrivateNames;

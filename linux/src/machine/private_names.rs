@@ -1,6 +1,6 @@
 //! Names that belong to one node, in a table that the real kernel shares between all programs.
 
-use rumormill_core::base::hash::IndexSet;
+use rumormill_node::base::hash::IndexSet;
 
 /// Gives each name of a node a real one that no other node, run or program uses.
 #[derive(Debug, Default)]

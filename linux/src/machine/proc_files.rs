@@ -212,7 +212,7 @@ pub(crate) fn count_whole_entries(entries: &[u8], capacity: usize) -> usize {
 mod tests {
     use super::*;
     use crate::Incarnation;
-    use rumormill_core::base::id::NodeId;
+    use rumormill_node::base::id::NodeId;
 
     #[test]
     fn only_ids_of_processes_and_threads_are_translated_in_paths() {

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use nix::libc;
-use rumormill_core::base::rng::Stream;
+use rumormill_node::base::rng::Stream;
 
 use super::clocks::VdsoClock;
 use super::elf::{ElfImage, PatchSite};

@@ -10,7 +10,7 @@
 use std::io;
 
 use memchr::memmem;
-use rumormill_core::base::rng::Stream;
+use rumormill_node::base::rng::Stream;
 
 use crate::ptrace::memory::{Mapping, Memory, read_mappings};
 

@@ -1,7 +1,7 @@
 //! The machine that programs see: idle, with half of its memory and its disks free. Real values change all the time, and servers put them
 //! into messages or size their caches by them.
 
-use rumormill_core::scenario::Date;
+use rumormill_node::base::date::Date;
 
 use super::clocks::NANOS_PER_TICK;
 use crate::MachineOptions;

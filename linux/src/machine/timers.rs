@@ -4,7 +4,7 @@
 //! system call: the scheduler carries out each [Expiry].
 
 use nix::libc;
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use super::clocks::VdsoClock;
 use crate::ptrace::memory::{Memory, NANOS_PER_SECOND};

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use nix::libc::{ECONNRESET, EPIPE};
-use rumormill_core::base::id::NodeSet;
-use rumormill_core::base::rng::Key;
-use rumormill_core::internal::ResetMoment;
+use rumormill_node::base::id::NodeSet;
+use rumormill_node::base::rng::Key;
+use rumormill_node::internal::ResetMoment;
 
 use super::names::address_to_node;
 use super::packet::{Packet, PacketType};

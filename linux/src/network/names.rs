@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::net::IpAddr;
 
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::time::Span;
-use rumormill_core::internal::LookupError;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::time::Span;
+use rumormill_node::internal::LookupError;
 
 use super::packet::Packet;
 use super::{MAX_QUEUED_PACKETS, SocketTable};

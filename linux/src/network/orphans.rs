@@ -2,9 +2,9 @@
 //!
 //! It closes their connections, retransmits until the peers know, and refuses new ones. After a crash there is no such kernel.
 
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::time::{Span, Time};
-use rumormill_core::node::wire::JsonBody as Body;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::time::{Span, Time};
+use rumormill_node::node::wire::JsonBody as Body;
 use rustix::event::epoll::EventFlags;
 
 use super::SocketTable;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_core::node::wire::JsonBody as Body;
+use rumormill_node::node::wire::JsonBody as Body;
 use serde::{Deserialize, Serialize};
 
 use super::content;

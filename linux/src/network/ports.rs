@@ -4,7 +4,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 
 use nix::libc;
-use rumormill_core::base::hash::stable_hash;
+use rumormill_node::base::hash::stable_hash;
 
 use super::addresses::Family;
 use super::caller::fail;

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use nix::libc::{ECONNREFUSED, ECONNRESET, EHOSTUNREACH, EPIPE, ETIMEDOUT};
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use super::activity::{SimulatorEnd, Written};
 use super::packet::{Packet, PacketType};

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use nix::libc::{self, SIGSTOP, SIGTRAP};
-use rumormill_core::base::hash::{IndexMap, IndexSet, hash_of};
+use rumormill_node::base::hash::{IndexMap, IndexSet, hash_of};
 
 use super::instructions::{Instruction, LOCK_PREFIX, MAX_INSTRUCTION_BYTES, list_general_registers};
 use super::memory::Memory;

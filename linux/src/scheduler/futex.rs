@@ -4,7 +4,7 @@
 //! resume threads.
 
 use nix::libc;
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use crate::ptrace::memory::Memory;
 use crate::scheduler::queues::ThreadId;

@@ -3,7 +3,7 @@
 //! The kernel sees none of this, because the watchdog uses SIGSTOP. A stopped process just gets no turns.
 
 use nix::libc::{self, SIGCHLD, SIGCONT};
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use super::Node;
 use super::queues::{Action, ThreadId, WaitKind};

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::File;
 
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use super::futex::Futexes;
 use super::polling::PollHistory;

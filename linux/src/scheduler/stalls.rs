@@ -4,8 +4,8 @@
 //! of every call, as without a filter. At all other times there is no further stop.
 
 use nix::libc::user_regs_struct;
-use rumormill_core::base::rng::Stream;
-use rumormill_core::internal::ThreadStall;
+use rumormill_node::base::rng::Stream;
+use rumormill_node::node::kernel::ThreadStall;
 
 use super::queues::{Action, Scheduler, ThreadId, WaitKind};
 use crate::StallPace;

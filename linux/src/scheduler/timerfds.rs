@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use nix::libc;
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use super::Node;
 use super::caller::Caller;

@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use rumormill_core::base::hash::IndexSet;
+use rumormill_node::base::hash::IndexSet;
 
 use super::read_files::{Access, ReadFiles};
 use crate::machine::process::Process;

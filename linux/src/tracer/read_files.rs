@@ -5,7 +5,7 @@ use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use rumormill_core::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
 
 use crate::files::host::changed_at;
 

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::{ChildStderr, ChildStdin, ChildStdout};
 
 use nix::libc;
-use rumormill_core::base::hash::IndexSet;
+use rumormill_node::base::hash::IndexSet;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::open_file::{self, OpenFile};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use nix::libc::{SIGPIPE, SIGSEGV, SIGSTOP};
 use nix::sys::personality::Persona;
-use rumormill_core::base::text::printable;
+use rumormill_node::base::text::printable;
 
 use super::{ForkPoint, Tracer, descriptors};
 use crate::Caveat;

@@ -68,6 +68,11 @@ impl TimeFormat {
     }
 }
 
+/// Returns a timestamp in seconds with three decimals.
+pub fn format_seconds(time: Time) -> String {
+    format!("{:.3}s", time.as_nanos() as f64 / 1e9)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

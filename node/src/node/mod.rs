@@ -32,6 +32,8 @@ pub mod kernel;
 pub mod library;
 #[doc(hidden)]
 pub mod log;
+pub(crate) mod log_files;
+pub(crate) mod machine_settings;
 #[doc(hidden)]
 pub mod program_disks;
 #[doc(hidden)]

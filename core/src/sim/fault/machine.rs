@@ -2,6 +2,7 @@
 //!
 //! This module has only the data. The simulator records their times, and the tracer carries them out.
 
+pub use rumormill_node::internal::LookupError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -55,16 +56,6 @@ pub struct BadLookups {
     /// The time that each answer takes.
     #[serde(default, skip_serializing_if = "Span::is_zero")]
     pub delay: Span,
-}
-
-/// An error of a name server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum LookupError {
-    /// The server has failed, so getaddrinfo returns EAI_AGAIN.
-    Servfail,
-    /// The name does not exist, so getaddrinfo returns EAI_NONAME.
-    Nxdomain,
 }
 
 /// A kill after which nodes start with other IP addresses, as containers do.

@@ -1,6 +1,7 @@
 //! The faults of TCP connections: resets, silent drops, and data that arrives in parts. The simulator records their times, and
 //! the sockets of the programs carry them out.
 
+pub use rumormill_node::internal::ResetMoment;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -23,16 +24,6 @@ pub struct TcpFault {
     /// What a reset or a silent drop waits for. Without this key, it hits a connection as soon as there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on: Option<ResetMoment>,
-}
-
-/// The moment at which a connection is reset or dropped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum ResetMoment {
-    /// The connection has just opened.
-    Open,
-    /// One of the nodes sends data, such as a response. That data is lost.
-    Send,
 }
 
 impl TcpFault {

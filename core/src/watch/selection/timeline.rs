@@ -3,6 +3,8 @@
 //! It only copies, and reads TCP connections: other bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
 //! the history of a run. Messages and log lines are kept up to a limit.
 
+use rumormill_node::internal::is_log_file;
+
 use super::contrast::{FEW, find_starts};
 use super::event_kind::EventKind;
 use super::transfers::{Passage, Transfers};
@@ -18,7 +20,6 @@ use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::{describe_stall, describe_wait};
-use crate::watch::log_files::is_log_file;
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 

@@ -7,7 +7,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::{fs, io};
 
 use nix::libc;
-use rumormill_core::base::hash::IndexSet;
+use rumormill_node::base::hash::IndexSet;
 
 use super::{DiskCall, Handled, OpenFile, descriptor_link};
 use crate::files::disks::Inode;

@@ -8,7 +8,7 @@ use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::Path;
 
 use nix::libc::{self, O_CREAT, O_TRUNC};
-use rumormill_core::sim::FileCall;
+use rumormill_node::node::file_operation::FileCall;
 use rustix::fs::{Access, access};
 use rustix::process::geteuid;
 

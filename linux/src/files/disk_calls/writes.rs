@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 use nix::libc;
-use rumormill_core::sim::FileCall;
+use rumormill_node::node::file_operation::FileCall;
 
 use super::{Cursor, DiskCall, Handled, OpenFile, descriptor_link};
 use crate::files::disks::{Inode, MAX_LOG_BYTES, SizeChange, SyncTarget};

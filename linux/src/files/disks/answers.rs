@@ -6,7 +6,7 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use rumormill_core::base::hash::hash_of;
+use rumormill_node::base::hash::hash_of;
 
 use super::disk::{Disk, sorted_names};
 use super::image::PAGE;

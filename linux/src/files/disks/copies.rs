@@ -6,8 +6,8 @@ use std::os::unix::fs::{FileExt as _, MetadataExt as _, lchown, symlink};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use rumormill_core::base::hash::IndexMap;
-use rumormill_core::base::text::printable;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::printable;
 
 use super::Disks;
 use super::content::WHOLE_FILE;

@@ -11,10 +11,10 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rumormill_core::base::hash::IndexMap;
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::rng::Key;
-use rumormill_core::internal::DiskModel;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::rng::Key;
+use rumormill_node::internal::DiskModel;
 
 use super::content::Content;
 use super::copies::copy_tree;

@@ -72,7 +72,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use rumormill_core::base::rng::Key;
+    use rumormill_node::base::rng::Key;
 
     #[test]
     fn extents_agree_with_a_set_of_pages() {

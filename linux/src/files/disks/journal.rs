@@ -9,7 +9,7 @@ use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use rumormill_core::base::hash::IndexMap;
+use rumormill_node::base::hash::IndexMap;
 
 use super::content::Update;
 use super::disk::{Disk, Inode};

@@ -12,7 +12,7 @@ use std::os::unix::fs::{DirEntryExt as _, FileTypeExt as _, MetadataExt as _, Pe
 use std::path::{Path, PathBuf};
 
 use nix::libc::{EIO, ENOSPC, EPERM};
-use rumormill_core::base::hash::{IndexMap, IndexSet, hash_of};
+use rumormill_node::base::hash::{IndexMap, IndexSet, hash_of};
 use rustix::fs::{CWD, Mode, mkfifoat};
 
 use super::copies::{copy_attributes, copy_file};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_core::sim::{FileCall, FileOperation};
+use rumormill_node::node::file_operation::{FileCall, FileOperation};
 
 use super::disk::Disk;
 use super::paths::is_volatile;

@@ -7,7 +7,7 @@ use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use rumormill_core::base::text::{printable, truncate_chars};
+use rumormill_node::base::text::{printable, truncate_chars};
 
 use super::disk::{Disk, Inode};
 use crate::PrivatePaths;

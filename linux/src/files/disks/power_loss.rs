@@ -5,10 +5,10 @@ use std::os::unix::fs::{MetadataExt as _, symlink};
 use std::path::Path;
 use std::{fs, io};
 
-use rumormill_core::base::hash::{IndexMap, IndexSet};
-use rumormill_core::base::rng::{Key, Stream};
-use rumormill_core::base::text::format_thousands;
-use rumormill_core::internal::DiskModel;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::rng::{Key, Stream};
+use rumormill_node::base::text::format_thousands;
+use rumormill_node::internal::DiskModel;
 
 use super::content::{Content, Update, WHOLE_FILE};
 use super::copies::copy_attributes;

@@ -436,8 +436,8 @@ pub(crate) fn is_of_kernel(path: &Path) -> bool {
 mod tests {
     use std::os::unix::fs::symlink;
 
-    use rumormill_core::base::id::NodeId;
-    use rumormill_core::internal::DiskModel;
+    use rumormill_node::base::id::NodeId;
+    use rumormill_node::internal::DiskModel;
 
     use super::*;
     use crate::files::disks::NameChange;

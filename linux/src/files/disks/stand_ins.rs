@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use rumormill_core::base::id::NodeId;
-use rumormill_core::base::rng::Key;
+use rumormill_node::base::id::NodeId;
+use rumormill_node::base::rng::Key;
 
 use super::real_folder::RealFolder;
 use crate::MachineOptions;

@@ -7,8 +7,8 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
 
-use rumormill_core::base::rng::Stream;
-use rumormill_core::internal::DiskModel;
+use rumormill_node::base::rng::Stream;
+use rumormill_node::internal::DiskModel;
 
 use super::content::{Content, Update, Version, WHOLE_FILE};
 use super::image::{Image, PAGE, read_page, share, to_pages, to_whole_pages, visit_pages};

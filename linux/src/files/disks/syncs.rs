@@ -7,7 +7,8 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-use rumormill_core::internal::{DataLoss, DiskModel, SyncOutcome};
+use rumormill_node::internal::DiskModel;
+use rumormill_node::node::program_disks::{DataLoss, SyncOutcome};
 
 use super::content::{Update, WHOLE_FILE};
 use super::disk::{Disk, Inode};

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use rumormill_core::sim::FileCall;
+use rumormill_node::node::file_operation::FileCall;
 use rustix::fs::{AtFlags, CWD, FallocateFlags, fallocate, linkat};
 
 use super::content::{Content, Update, WHOLE_FILE};

@@ -11,8 +11,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use rumormill_core::base::hash::IndexMap;
-use rumormill_core::base::id::NodeId;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::id::NodeId;
 use rustix::fs::inotify::{self, CreateFlags, ReadFlags, WatchFlags};
 
 /// The inode number of the first file that a run creates. File systems rarely count this far.

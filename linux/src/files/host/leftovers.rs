@@ -3,7 +3,7 @@
 
 use std::process::{Command, Stdio};
 
-use rumormill_core::base::hash::IndexSet;
+use rumormill_node::base::hash::IndexSet;
 
 use super::FileId;
 use crate::system::proc::read_proc;

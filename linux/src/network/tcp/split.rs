@@ -2,7 +2,7 @@
 //!
 //! What arrives meanwhile joins that end, so one read may also return parts of several writes.
 
-use rumormill_core::base::rng::{Key, Stream};
+use rumormill_node::base::rng::{Key, Stream};
 
 /// Maximum time for which a part is held back, in nanoseconds. It is far below any timeout, so a split is no outage.
 const MAX_DELAY_NANOS: u64 = 8_000_000;
