@@ -116,6 +116,9 @@ mod interrupt;
 mod network_files;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
+pub mod packets;
+#[cfg(feature = "cli")]
+#[doc(hidden)]
 pub mod picture;
 #[cfg(all(unix, feature = "cli"))]
 #[doc(hidden)]

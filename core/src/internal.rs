@@ -67,8 +67,9 @@ pub use crate::sim::reactive::cues::{Cue, CueFinder, CueKind};
 pub use crate::sim::reactive::reactor::Reactor;
 pub use crate::sim::reactive::steering::{FaultDriver, SharedDriver, Steering, count_restarts};
 pub use crate::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
-pub use crate::watch::connections::is_tcp_segment;
 pub use crate::watch::log_sink::{LineKind, LogSink};
+pub use crate::watch::packets::{Arrival, DrawRows, NewPacketReader, PacketReader, PacketText, Passage};
+use crate::watch::recording::Recorder;
 pub use crate::watch::selection::analysis::MIN_HANG;
 pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Selection, Shape, Timeline};
 pub use crate::watch::sequence_diagram::draw::symbol as mark_symbol;
@@ -76,10 +77,33 @@ pub use crate::watch::sequence_diagram::fit::wrap as wrap_row;
 pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
 pub use crate::watch::states::{LastStates, StateComparison};
 pub use crate::watch::trace_reader::comparison::is_annotation;
+use crate::watch::transcript::Transcript;
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
 pub use crate::workload::synopsis::format_all_nodes;
+
+pub mod selection;
+
+/// Returns the timeline with a reader of packets.
+pub fn timeline_with_reader(mut timeline: Timeline, new_reader: NewPacketReader) -> Timeline {
+    timeline.packets = Some(new_reader());
+    timeline
+}
+
+/// Returns the transcript with a reader of packets.
+pub fn transcript_with_reader<W: std::io::Write>(
+    mut transcript: Transcript<W>,
+    new_reader: NewPacketReader,
+) -> Transcript<W> {
+    transcript.packets = Some(new_reader());
+    transcript
+}
+
+/// Returns the recorder with a reader of packets.
+pub fn recorder_with_reader(recorder: Recorder, new_reader: NewPacketReader) -> Recorder {
+    recorder.with_packet_reader(new_reader)
+}
 
 /// Returns the names of the kinds of operations of which none was ok.
 pub fn kinds_without_success(stats: &Stats) -> Vec<&'static str> {
@@ -154,6 +178,6 @@ pub fn describe_payload(payload: &dyn crate::node::wire::Payload, max_chars: usi
 }
 
 /// Returns the last states of the nodes that a transcript has seen.
-pub fn last_states<W: std::io::Write>(transcript: &crate::watch::transcript::Transcript<W>) -> &LastStates {
+pub fn last_states<W: std::io::Write>(transcript: &Transcript<W>) -> &LastStates {
     &transcript.states
 }

@@ -12,6 +12,7 @@ use crate::atomic_file::Draft;
 use crate::base::time::Time;
 use crate::failure::Failure;
 use crate::interrupt::{Interrupt, WorkerOutput};
+use crate::packets::{new_focused_timeline, new_recorder, new_timeline};
 use crate::report::{Overridden, Report, ReportSummary};
 use crate::run::{Protocol, Summary, run_with_stories};
 use crate::scenario::Scenario;
@@ -92,12 +93,12 @@ pub(crate) fn run_with_requests(
     let may_be_repeated = requests.is_some() && first.is_none() && page_window.is_none();
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
-        let mut recorder = page_window.map(Recorder::for_page);
+        let mut recorder = page_window.map(new_recorder);
         // Repeating a run of an external program takes long. A built-in protocol is faster without an observer, and most runs pass.
         let is_unseen = scenario.program.is_some() && first.as_ref().is_none_or(|first| !first.was_observed);
-        let mut timeline = (wants_timeline && is_unseen).then(Timeline::default);
+        let mut timeline = (wants_timeline && is_unseen).then(new_timeline);
         let mut focused =
-            first.as_ref().filter(|_| wants_timeline).map(|first| Timeline::focused(&first.focus));
+            first.as_ref().filter(|_| wants_timeline).map(|first| new_focused_timeline(&first.focus));
         let mut observers = combine_observers(&mut tracer, &mut recorder);
         let timelines = timeline.iter_mut().chain(&mut focused);
         observers.0.extend(timelines.map(|timeline| timeline as &mut dyn Observer));
@@ -190,7 +191,7 @@ pub(crate) fn record_events(
     scenario: &Scenario,
     summary: &Summary,
 ) -> Option<Timeline> {
-    let mut timeline = Timeline::focused(&Focus::new(summary.evidence(), &summary.problems));
+    let mut timeline = new_focused_timeline(&Focus::new(summary.evidence(), &summary.problems));
     (protocol.run(&with_fired_faults(scenario, summary), None, Some(&mut timeline)).digest == summary.digest)
         .then_some(timeline)
 }

@@ -10,13 +10,14 @@ use crate::atomic_file;
 use crate::base::id::{Members, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
+use crate::packets::new_recorder;
 use crate::picture::run::{RunDescription, page, svg_file};
 use crate::picture::{RunView, TimeRange};
 use crate::report::{Overridden, Report, ReportSummary};
 use crate::run::{Protocol, QuietPanics, run_with_stories};
 use crate::scenario::Scenario;
+use crate::watch::recording::Recording;
 use crate::watch::recording::spread::Spread;
-use crate::watch::recording::{Recorder, Recording};
 use crate::watch::transcript::Window;
 
 /// The option `--html`, which many commands share.
@@ -129,7 +130,7 @@ pub(super) fn rerun_for_page(
         return Ok(());
     }
     let _quiet = QuietPanics::begin();
-    let mut recorder = Recorder::for_page(Window::ALL);
+    let mut recorder = new_recorder(Window::ALL);
     let summary = run_with_stories(protocol, scenario, Some(&mut recorder));
     let report = Report::new(scenario, &summary, overridden, replay).to_summary();
     let mut recording = recorder.finish();

@@ -20,13 +20,14 @@ use crate::campaign::difference::{
 };
 use crate::campaign::tracing::NOT_JUDGED;
 use crate::interrupt::{Interrupt, WorkerOutput};
+use crate::packets::new_transcript;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::report::{Report, ReportSummary};
 use crate::run::{QuietPanics, Summary, run_with_stories};
 use crate::sim::ENGINE;
 use crate::watch::trace_reader::{Header, TraceReader, header, replay_trace};
-use crate::watch::transcript::{Transcript, Window};
+use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
 const FILE_HELP: &str = "A scenario file, the name of a built-in scenario, or a trace that `--trace` wrote";
@@ -124,7 +125,7 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
     note_unused(&args.run.overrides.given(), "a trace is printed as it is");
     let window = args.window(find_in_trace)?;
     let file = open_text(trace)?;
-    let mut transcript = Transcript::new(BufWriter::with_capacity(1 << 16, &mut *out), window);
+    let mut transcript = new_transcript(BufWriter::with_capacity(1 << 16, &mut *out), window);
     let parsed = replay_trace(file, &mut transcript);
     let (printed_count, event_count) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
     let reader = parsed.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
@@ -152,7 +153,7 @@ fn print_events(
     let _quiet = QuietPanics::begin();
     let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
     let work = move |lines| {
-        let mut transcript = Transcript::new(lines, window).with_names(&scenario.names);
+        let mut transcript = new_transcript(lines, window).with_names(&scenario.names);
         let summary = run_with_stories(protocol, &scenario, Some(&mut transcript));
         let offender = summary.evidence().and_then(|evidence| evidence.nodes.first().copied());
         let comparison =

@@ -23,13 +23,14 @@ use crate::base::value::Value;
 use crate::campaign::difference::{is_trace_file, open_text};
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::interrupt::{Interrupt, WorkerOutput};
+use crate::packets::new_recorder;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
 use crate::report::{Report, ReportSummary};
 use crate::run::QuietPanics;
 use crate::watch::export::{ExportError, Exporter, Format, Part};
-use crate::watch::recording::{Recorder, label};
+use crate::watch::recording::label;
 use crate::watch::trace_reader::{TraceReader, replay_trace};
 use crate::watch::transcript::Window;
 
@@ -320,7 +321,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     }
     args.note_unused_run_options(TRACE_IS_SHOWN);
     let file = open_text(trace)?;
-    let mut recorder = Recorder::for_page(args.window());
+    let mut recorder = new_recorder(args.window());
     let invalid = |text: String| Failure::bad_scenario(format!("{path}: {text}"));
     let reader = replay_trace(file, &mut recorder).map_err(|error| invalid(error.to_string()))?;
     let missing = reader.missing().unwrap_or_default();

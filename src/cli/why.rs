@@ -19,12 +19,13 @@ use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::campaign::progress::ProgressBar;
 use crate::interrupt::Interrupt;
+use crate::packets::new_transcript;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::run::why::{Curve, Instants, Point, PointOfNoReturn, ReplayOutcome, SearchBudget, why_on_threads};
 use crate::run::{Protocol, QuietPanics, Summary, explicit};
 use crate::scenario::Scenario;
-use crate::watch::transcript::{Transcript, Window};
+use crate::watch::transcript::Window;
 
 mod text;
 
@@ -204,7 +205,7 @@ fn format_transcript(
     max_lines: usize,
 ) -> String {
     let mut text = Vec::new();
-    protocol.run(scenario, None, Some(&mut Transcript::new(&mut text, window)));
+    protocol.run(scenario, None, Some(&mut new_transcript(&mut text, window)));
     let text = String::from_utf8(text).expect("a transcript is UTF-8");
     let lines: Vec<&str> = text.lines().collect();
     let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decisive_time));

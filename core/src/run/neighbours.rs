@@ -29,9 +29,11 @@ pub fn add_neighbours(
         return;
     }
     let _quiet = QuietThread::begin();
+    let empty_reader = timeline.packets.as_ref().map(|packets| packets.to_empty());
     let run_if_passing = |neighbour: Scenario| {
         // Of a long run it keeps the end, as the timeline of the failure does.
         let mut events = Timeline::focused(&Focus::default());
+        events.packets = empty_reader.clone();
         let Summary { verdict, storm_end, .. } = protocol.run(&neighbour, None, Some(&mut events));
         (verdict == Verdict::Pass).then_some((neighbour, storm_end, events))
     };

@@ -3,13 +3,13 @@
 //! Each observer implements [`Observer`](crate::sim::Observer) and receives untyped records. So it knows no protocol, works for simulated
 //! and for real nodes, and is compiled only once.
 
-pub(crate) mod connections;
 pub mod descriptions;
 pub mod durable_copies;
 mod event_fields;
 pub mod export;
 pub(crate) mod log_sink;
 pub mod lost_values;
+pub(crate) mod packets;
 pub mod recording;
 pub(crate) mod selection;
 pub mod sequence_diagram;

@@ -2,8 +2,8 @@
 //!
 //! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or carry a value of the
 //! evidence; `contrast` finds those that a passing run lacks. `rules` proposes rows, `choice` takes those that fit, and `rows` puts them
-//! into words. Rows keep the order of the run, so a cause always stands above its effects. If clients are programs, `flows`
-//! adds the calls that the cited requests cause. No other module here knows a protocol.
+//! into words. Rows keep the order of the run, so a cause always stands above its effects. If clients are programs, a
+//! reader of packets adds the calls that the cited requests cause, as `call_rows`. No module here knows a protocol.
 
 use std::fmt;
 
@@ -16,29 +16,27 @@ use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem};
 
 pub(crate) mod analysis;
-mod beside_flows;
-mod candidates;
+pub(crate) mod call_rows;
+pub(crate) mod candidates;
 mod causes;
-mod choice;
-mod contrast;
-mod event_kind;
+pub(crate) mod choice;
+pub(crate) mod contrast;
+pub(crate) mod event_kind;
 mod fault_words;
-mod flows;
-mod identifiers;
-mod labels;
-mod log_lines;
+pub(crate) mod identifiers;
+pub(crate) mod labels;
+pub(crate) mod log_lines;
 mod mentions;
 mod repeats;
-mod rows;
-mod rules;
+pub(crate) mod rows;
+pub(crate) mod rules;
 mod texts;
-mod timeline;
-mod transfers;
+pub(crate) mod timeline;
 
-use analysis::{Analysis, Role};
-use flows::Flows;
-use flows::steps::Steps;
+use analysis::Analysis;
+use call_rows::{CallPlaces, CallRows};
 pub use labels::Label;
+use rows::Layout;
 pub use timeline::Timeline;
 use timeline::{Event, Note};
 
@@ -46,23 +44,18 @@ use timeline::{Event, Note};
 const MAX_FOLLOWED_VALUES: usize = 8;
 /// Maximum number of rows besides those of cited operations, whatever the caller allows.
 const MAX_ROWS: usize = 300;
-/// Number of rows that the diagram of a service may have, even if the caller offers fewer. Two attempts at a transaction need about 30.
-const SERVICE_ROWS: usize = 60;
-/// Maximum number of rows that the packets of clients add to the diagram of any other system.
-const MAX_CLIENT_ROWS: usize = 6;
-
 /// What a diagram is about. The default is about the end of the run.
 #[derive(Clone, Debug, Default)]
 pub struct Focus {
-    cited: Vec<CitedOperation>,
+    pub cited: Vec<CitedOperation>,
     /// The position in `cited` of the operation whose outcome is wrong.
     offending: Option<usize>,
     /// The nodes concerned, the offending one first.
-    nodes: Vec<NodeId>,
+    pub nodes: Vec<NodeId>,
     /// The values that the problems name, such as a lost one.
     values: Vec<Value>,
     /// The time of the violation.
-    until: Option<Time>,
+    pub until: Option<Time>,
     /// The indices of the operations that the problem calls T1, T2, and so on.
     transactions: Vec<usize>,
     /// Log lines that the report shows elsewhere.
@@ -70,9 +63,9 @@ pub struct Focus {
     /// The kind of the problem, if no outcome of a request shows it.
     problem: Option<String>,
     /// Whether the problem is a failed check of a system file.
-    is_check: bool,
+    pub is_check: bool,
     /// The text of the problem. A check that cites nothing may name an id or a key in it.
-    sentence: String,
+    pub sentence: String,
 }
 
 impl Focus {
@@ -156,7 +149,6 @@ impl Selection {
 
 /// One row of a diagram.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Row {
     /// When it happens. For a message, when it arrives or is dropped.
     pub at: Time,
@@ -219,7 +211,6 @@ pub enum Mark {
 
 /// A message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Arrow {
     /// The sender.
     pub src: NodeId,
@@ -251,38 +242,26 @@ impl Timeline {
         &self,
         focus: &Focus,
         height: usize,
-        draw: impl FnOnce(&dyn Fn(usize) -> Selection, usize) -> T,
+        draw: impl Fn(&dyn Fn(usize) -> Selection, usize) -> T,
     ) -> T {
-        let mut analysis = Analysis::new(self, focus);
-        let flows = Flows::new(self, &analysis);
-        if flows.is_service {
-            for index in flows.main_requests() {
-                analysis.requests[index].role = analysis.requests[index].role.max(Role::Cited);
-            }
+        if let Some(packets) = &self.packets
+            && packets.has_clients()
+        {
+            let mut drawn = None;
+            packets.select(self, focus, height, &mut |select, height| drawn = Some(draw(select, height)));
+            return drawn.expect("a reader of packets draws once");
         }
+
+        let analysis = Analysis::new(self, focus);
         let candidates = candidates::find_candidates(&analysis);
         let proposals = rules::propose(&analysis, &candidates);
-
         let select = |max_rows: usize| {
-            let max_rows = max_rows.min(MAX_ROWS).saturating_sub(focus.problem.iter().len());
-            let reserved = (analysis.faults.len().min(beside_flows::MAX_FAULTS) + 2).min(max_rows / 3);
-            let steps = Steps::choose(
-                &flows,
-                &analysis,
-                if flows.is_service { max_rows - reserved } else { MAX_CLIENT_ROWS },
-            );
-            let proposals = beside_flows::adapt(&analysis, &proposals, &steps);
-            let mut other_rows = max_rows.saturating_sub(steps.count_rows());
-            if flows.is_service {
-                other_rows += rows::count_rows(&analysis, &steps, &proposals.cited);
-            }
-            let chosen = choice::choose(&analysis, &steps, &proposals, other_rows);
-            rows::to_selection(&analysis, steps, &chosen, max_rows)
+            let max_rows = analysis.count_free_rows(max_rows);
+            let chosen = choice::choose(&analysis, &CallPlaces::default(), &proposals, max_rows);
+            let layout = Layout::new(&analysis, &CallPlaces::default(), &chosen);
+            layout.to_selection(&CallRows::default(), max_rows)
         };
-        if flows.is_service {
-            return draw(&select, height.max(SERVICE_ROWS));
-        }
-        draw(&select, height.saturating_add(Steps::choose(&flows, &analysis, MAX_CLIENT_ROWS).list.len()))
+        draw(&select, height)
     }
 }
 

@@ -11,12 +11,12 @@ use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
 use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
-use crate::watch::connections::Connections;
 use crate::watch::descriptions::{
     describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
     payload_type,
 };
 use crate::watch::event_fields::{Endpoint, EventFields};
+use crate::watch::packets::{PacketReader, read_event};
 use crate::watch::states::LastStates;
 
 const MAX_BODY_CHARS: usize = 100;
@@ -56,7 +56,7 @@ pub struct Transcript<W: Write> {
     events_seen: u64,
     /// Whether the fault that has begun last is a kill. Nodes go down directly after the start of their fault.
     is_in_kill: bool,
-    connections: Connections,
+    pub(crate) packets: Option<Box<dyn PacketReader>>,
     pub(crate) states: LastStates,
 }
 
@@ -71,7 +71,7 @@ impl<W: Write> Transcript<W> {
             lines_written: 0,
             events_seen: 0,
             is_in_kill: false,
-            connections: Connections::default(),
+            packets: None,
             states: LastStates::default(),
         }
     }
@@ -103,7 +103,7 @@ impl<W: Write> Transcript<W> {
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         self.states.see(event);
-        let segment = self.connections.see(event);
+        let packet = read_event(&mut self.packets, event);
         match event {
             TraceEvent::FaultBegins(_, fault) => {
                 self.is_in_kill = matches!(fault.fault, FaultKind::Kill(_) | FaultKind::NewAddress(_))
@@ -125,7 +125,7 @@ impl<W: Write> Observer for Transcript<W> {
         if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
             fields.kind = "kill";
         }
-        let body = match (fields.body, segment.and_then(|segment| segment.describe())) {
+        let body = match (fields.body, packet.messages) {
             (Some(body), Some(text)) => {
                 format!("{} {}", payload_type(body), truncate_chars(&text, MAX_MESSAGES_CHARS))
             }

@@ -148,7 +148,15 @@ pub(crate) fn search(
         ));
         elapsed < max_time && !interrupt.is_set()
     };
-    let search = Search { protocol, reference, is_repeatable, jobs, max_candidates, start: limits.start };
+    let search = Search {
+        protocol,
+        reference,
+        is_repeatable,
+        jobs,
+        max_candidates,
+        start: limits.start,
+        packet_reader: Some(crate::packets::new_reader),
+    };
     let mut shrunk = search.run(explicit, before, &mut keep_going);
     // The result is much cheaper to check for determinism than the original.
     if is_unchecked {

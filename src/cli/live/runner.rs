@@ -20,6 +20,7 @@ use crate::cli::Failure;
 use crate::cli::page::{Annotations, RunPage};
 use crate::cli::program::resource_failure;
 use crate::interrupt::STACK_BYTES;
+use crate::packets::new_recorder;
 use crate::picture::RunView;
 use crate::picture::live::{self, Controls};
 use crate::picture::run::RunDescription;
@@ -116,7 +117,7 @@ impl Job {
         };
         let result = catch_unwind(AssertUnwindSafe(|| {
             check_cancelled()?;
-            let recorder = Recorder::for_page(Window::ALL);
+            let recorder = new_recorder(Window::ALL);
             let mut observer =
                 CancellableRecorder { recorder, event_count: 0, check_cancelled: &check_cancelled };
             let summary = run_with_stories(settings.subject.protocol, scenario, Some(&mut observer));

@@ -1,12 +1,13 @@
 //! What servers and clients do outside the simulator's view, but observers should see: the packets of the
 //! agenda, and the lines in log files.
 
-use rumormill_core::internal::{HostedPacket, clean_log_line, decode_log_line, is_tcp_segment, log_queue};
+use rumormill_core::internal::{HostedPacket, clean_log_line, decode_log_line, log_queue};
 
 use super::Servers;
 use super::host_shell::SPARE_HOST;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
+use crate::packets::connections::is_tcp_segment;
 use crate::process::external_node::{Body, NodeContext};
 use crate::sim::PacketHost;
 

@@ -5,9 +5,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use expect_test::{expect, expect_file};
 use rumormill::NodeId;
+use rumormill::packets::new_transcript;
 use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
-use rumormill::watch::transcript::{Transcript, Window};
+use rumormill::watch::transcript::Window;
 use rumormill::wire::JsonBody;
 
 use crate::support::root;
@@ -40,7 +41,7 @@ impl Connection {
 /// Returns the messages in a transcript of these packets. A packet with a cause is dropped.
 fn transcribe(packets: &[(JsonBody, Option<Cause>)]) -> String {
     let mut text = Vec::new();
-    let mut transcript = Transcript::new(&mut text, Window::ALL);
+    let mut transcript = new_transcript(&mut text, Window::ALL);
     let envelope = Envelope { src: NodeId(0), dst: NodeId(1), sent: Time::ZERO };
     for (body, cause) in packets {
         let event = cause

@@ -4,6 +4,7 @@
 use proptest::prelude::*;
 use rumormill::NodeId;
 use rumormill::id::ClientId;
+use rumormill::packets::new_timeline;
 use rumormill::sim::{Envelope, Observer as _, PacketHost, TraceEvent};
 use rumormill::time::Time;
 use rumormill::wire::JsonBody;
@@ -95,7 +96,7 @@ impl Run {
     }
 
     fn observe(&mut self) -> Timeline {
-        let mut timeline = Timeline::default();
+        let mut timeline = new_timeline();
         let mut connections: Vec<Connection> = (0..200).map(Connection::new).collect();
         self.events.sort_by_key(|(at, _)| *at);
         for (at, event) in &self.events {
@@ -273,7 +274,7 @@ fn a_write_is_shown_with_its_condition_behind_a_setting_and_a_long_value() {
 
 #[test]
 fn lines_about_different_requests_are_not_folded() {
-    let mut timeline = Timeline::default();
+    let mut timeline = new_timeline();
     for index in 0..8 {
         let request = JsonBody::new(json!({ "type": "order", "key": format!("order-{index}") }).to_string());
         let now = to_time(100 * index as u64);

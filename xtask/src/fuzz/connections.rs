@@ -5,13 +5,14 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rumormill::NodeId;
 use rumormill::id::ClientId;
+use rumormill::packets::{new_timeline, new_transcript};
 use rumormill::rng::{Key, Stream};
 use rumormill::sim::{MultiObserver, Observer as _, PacketHost, TraceEvent};
 use rumormill::time::{Span, Time};
-use rumormill::watch::transcript::{Transcript, Window};
+use rumormill::watch::transcript::Window;
 use rumormill::wire::JsonBody;
 use rumormill::workload::{Evidence, ReadOrWrite};
-use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
+use rumormill_core::internal::{DiagramStyle, Focus, draw_diagram};
 
 use super::hostile::one;
 use super::targets::Input;
@@ -69,8 +70,8 @@ fn draw_packets(stream: &mut Stream, fixture: &str) -> Vec<(usize, JsonBody)> {
 pub(super) fn read_damaged(fixture: &str, seed: u64) -> Input {
     let mut stream = Key::new(seed, "fuzz").with(3).stream();
     let mut text = Vec::new();
-    let mut transcript = Transcript::new(&mut text, Window::ALL);
-    let mut timeline = Timeline::default();
+    let mut transcript = new_transcript(&mut text, Window::ALL);
+    let mut timeline = new_timeline();
     let mut observers = MultiObserver(vec![&mut transcript, &mut timeline]);
 
     let mut now = Time::ZERO;

@@ -22,6 +22,7 @@ use crate::run::{Protocol, Summary, read, run_with_stories};
 use crate::scenario::Scenario;
 use crate::scenario::document::ScenarioError;
 use crate::sim::Digest;
+use crate::watch::packets::NewPacketReader;
 use crate::watch::selection::Timeline;
 
 /// The settings of a search for the smallest scenario that fails like a given one.
@@ -39,6 +40,8 @@ pub struct Search<'a> {
     pub max_candidates: u64,
     /// Where an earlier search has stopped, which has found the failing scenario.
     pub start: Option<SearchPosition>,
+    /// What reads the packets of programs for the timeline of the result.
+    pub packet_reader: Option<NewPacketReader>,
 }
 
 /// The result of a search.
@@ -81,6 +84,7 @@ impl<'a> Search<'a> {
             jobs: 1,
             max_candidates: u64::MAX,
             start: None,
+            packet_reader: None,
         }
     }
 
@@ -342,6 +346,7 @@ impl SearchState<'_> {
         let scenario = read(protocol, "the smaller scenario", &scenario.to_concise_json())?;
         let run = || {
             let mut timeline = Timeline::default();
+            timeline.packets = self.search.packet_reader.map(|new_reader| new_reader());
             let summary = match index {
                 // The second run of a built-in protocol is needed only for its digest.
                 1.. if scenario.program.is_none() => protocol.run(&scenario, None, None),

@@ -18,8 +18,8 @@ use crate::node::inspection::InspectedState;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::connections::{Connections, Segment};
 use crate::watch::descriptions::{describe_payload, describe_wait, format_seconds, payload_type};
+use crate::watch::packets::{NewPacketReader, PacketReader, read_event};
 use crate::watch::selection::Timeline;
 use crate::watch::transcript::Window;
 use crate::workload::ReadOrWrite;
@@ -69,9 +69,9 @@ pub struct Recorder {
     timer_name: String,
     max_timers: usize,
     timeline: Option<Timeline>,
-    connections: Connections,
-    /// What the present event means, if it is a packet and a page may show it.
-    segment: Option<Segment>,
+    packets: Option<Box<dyn PacketReader>>,
+    /// The body of the present event in words, if it is a binary packet and a page may show it.
+    readable_body: Option<String>,
     logs: LastLogLines,
     activity: LastLogLines,
 }
@@ -95,8 +95,8 @@ impl Recorder {
             timer_name: String::new(),
             max_timers: usize::MAX,
             timeline: None,
-            connections: Connections::default(),
-            segment: None,
+            packets: None,
+            readable_body: None,
             logs: LastLogLines::default(),
             activity: LastLogLines::default(),
         }
@@ -106,6 +106,14 @@ impl Recorder {
     pub fn for_page(window: Window) -> Recorder {
         let timeline = (window.from <= window.until).then(Timeline::default);
         Recorder { max_timers: MAX_TIMERS, timeline, ..Recorder::new(window) }
+    }
+
+    pub(crate) fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Recorder {
+        self.packets = Some(new_reader());
+        if let Some(timeline) = &mut self.timeline {
+            timeline.packets = Some(new_reader());
+        }
+        self
     }
 
     /// Returns the recording.
@@ -179,8 +187,7 @@ impl Recorder {
             None => self.recording.kinds.intern(&texts::body_type(&body)),
         };
         if (self.window.from..=self.window.until).contains(&now) && self.recording.bodies.has_room(index) {
-            let readable = self.segment.as_ref().and_then(|segment| segment.to_readable_body(&body));
-            self.recording.bodies.push(index, readable.as_ref().unwrap_or(&body));
+            self.recording.bodies.push(index, self.readable_body.as_ref().unwrap_or(&body));
         }
         self.recording.messages.push(Message { passage: envelope, at: now, kind, dropped });
         let index = index as u32;
@@ -381,7 +388,7 @@ impl Observer for Recorder {
         }
         if let Some(timeline) = &mut self.timeline {
             timeline.see(now, event);
-            self.segment = self.connections.see(event);
+            self.readable_body = read_event(&mut self.packets, event).readable_body;
         }
         self.recording.states.last.see(event);
         let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));

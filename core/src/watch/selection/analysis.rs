@@ -27,21 +27,21 @@ pub const MIN_HANG: Span = Span::from_millis(450);
 
 /// A request with its outcome. Events are given by their positions in the timeline.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Request {
-    pub(super) operation: usize,
-    pub(super) client: ClientId,
-    pub(super) node: NodeId,
+pub struct Request {
+    pub operation: usize,
+    pub client: ClientId,
+    pub node: NodeId,
     pub(super) access: ReadOrWrite,
-    pub(super) invoke: usize,
-    pub(super) end: Option<usize>,
-    pub(super) role: Role,
+    pub invoke: usize,
+    pub end: Option<usize>,
+    pub role: Role,
     /// Its position among the cited operations.
-    pub(super) cited: Option<usize>,
+    pub cited: Option<usize>,
 }
 
 /// What a request has to do with the failure, the least first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Role {
+pub enum Role {
     Other,
     /// It is one of the few writes of the run, or it writes a followed value.
     Suspect,
@@ -51,45 +51,47 @@ pub(super) enum Role {
 
 /// A fault with the positions at which it begins and ends.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct FaultPeriod<'a> {
-    pub(super) fault: &'a Fault,
+pub struct FaultPeriod<'a> {
+    pub fault: &'a Fault,
     pub(super) begin: usize,
-    pub(super) end: Option<usize>,
+    pub end: Option<usize>,
     /// The number of messages that it has dropped.
     pub(super) dropped: usize,
 }
 
-pub(super) struct Analysis<'a> {
-    pub(super) focus: &'a Focus,
+pub struct Analysis<'a> {
+    pub focus: &'a Focus,
     /// The events up to the violation.
-    pub(super) entries: &'a [Entry],
+    pub entries: &'a [Entry],
+    /// The serial number of the first event after them, or `u64::MAX`.
+    pub end_serial: u64,
     /// The time after which messages and log lines were not kept, if that is before the violation.
-    pub(super) full_at: Option<Time>,
+    pub full_at: Option<Time>,
     /// Whether no message was discarded.
     pub(super) is_whole: bool,
     /// All nodes, in order.
     pub(super) cluster: Vec<NodeId>,
     /// The followed values, as they appear in labels.
-    pub(super) values: Vec<String>,
-    pub(super) requests: Vec<Request>,
+    pub values: Vec<String>,
+    pub requests: Vec<Request>,
     /// The values such as "order-38" that only one request has, each with its index in `requests`.
-    pub(super) request_ids: IndexMap<&'a str, usize>,
+    pub request_ids: IndexMap<&'a str, usize>,
     /// The faults, by their index in the schedule.
-    pub(super) faults: IndexMap<usize, FaultPeriod<'a>>,
+    pub faults: IndexMap<usize, FaultPeriod<'a>>,
     /// The positions at which each node starts, stops or pauses.
     pub(super) lives: IndexMap<NodeId, Vec<(usize, Life)>>,
-    pub(super) texts: Texts,
+    pub texts: Texts,
     pub(super) origins: Vec<Origin>,
     /// The position of the first fault, or of the first cited request of the load. What happens before it is harmless.
     pub(super) first_disturbance: usize,
     pub(super) contrast: Contrast,
     /// Whether each event carries a followed value, or what a cited request wrote.
-    pub(super) mentions: Vec<bool>,
+    pub mentions: Vec<bool>,
     /// The positions of the inputs that cause rare log lines.
     pub(super) triggers: IndexSet<usize>,
     pub(super) series: Vec<Series>,
     /// A message that takes longer than this is late.
-    pub(super) usual_latency: Span,
+    pub usual_latency: Span,
     pub(super) total: Tally,
     /// For the chains of events that begin or answer a request that matters: its index in `requests`.
     chains: IndexMap<usize, usize>,
@@ -100,7 +102,12 @@ pub(super) struct Analysis<'a> {
 }
 
 impl<'a> Analysis<'a> {
-    pub(super) fn new(timeline: &'a Timeline, focus: &'a Focus) -> Analysis<'a> {
+    /// Returns how many rows of a diagram with this height are left for events.
+    pub fn count_free_rows(&self, height: usize) -> usize {
+        height.min(super::MAX_ROWS).saturating_sub(self.focus.problem.iter().len())
+    }
+
+    pub fn new(timeline: &'a Timeline, focus: &'a Focus) -> Analysis<'a> {
         let entries = until_violation(&timeline.entries, focus);
         let values: Vec<String> =
             focus.values.iter().map(|value| Labeller::default().field(&value.text(), 1)).collect();
@@ -131,9 +138,10 @@ impl<'a> Analysis<'a> {
         let mut analysis = Analysis {
             focus,
             entries,
+            end_serial: timeline.entries.get(entries.len()).map_or(u64::MAX, |entry| entry.serial),
             full_at: timeline
                 .full_at
-                .or(timeline.transfers.full_at())
+                .or(timeline.packets.as_ref().and_then(|packets| packets.full_at()))
                 .filter(|at| focus.until.is_none_or(|until| *at <= until)),
             is_whole: timeline.discarded.messages == 0,
             cluster: find_cluster(&timeline.entries),
@@ -275,7 +283,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns the state of a node just after the event at `position`.
-    pub(super) fn state_at(&self, node: NodeId, position: usize) -> LaneState {
+    pub fn state_at(&self, node: NodeId, position: usize) -> LaneState {
         let lives = self.lives.get(&node).map_or(&[][..], Vec::as_slice);
         let (earlier, later) = lives.split_at(lives.partition_point(|(at, _)| *at <= position));
         let starts_late =
@@ -291,7 +299,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns the position at which a node first goes down after `time`.
-    pub(super) fn next_outage(&self, node: NodeId, time: Time) -> Option<usize> {
+    pub fn next_outage(&self, node: NodeId, time: Time) -> Option<usize> {
         let lives = self.lives.get(&node)?;
         let later = &lives[lives.partition_point(|(position, _)| self.entries[*position].at <= time)..];
         later
@@ -301,7 +309,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns whether a later crash loses data of the file on which a node operates at `position`. Files in /var/log do not count.
-    pub(super) fn is_lost_later(&self, node: NodeId, position: usize) -> bool {
+    pub fn is_lost_later(&self, node: NodeId, position: usize) -> bool {
         let words = self.entries[position].body.split([' ', ',']);
         let paths = words.filter(|word| word.contains('/') && !word.starts_with("/var/log/"));
         self.lives.get(&node).into_iter().flatten().any(|(later, life)| {
@@ -312,7 +320,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns the position at which a node that stops or pauses at `position` runs again.
-    pub(super) fn recovery_after(&self, node: NodeId, position: usize) -> Option<usize> {
+    pub fn recovery_after(&self, node: NodeId, position: usize) -> Option<usize> {
         let lives = self.lives.get(&node)?;
         let later = &lives[lives.partition_point(|(at, _)| *at <= position)..];
         // A pause may end while its node is down.

@@ -11,15 +11,15 @@ use crate::base::time::Time;
 use crate::sim::fault::FaultKind;
 
 #[derive(Clone, Debug)]
-pub(super) struct Candidate {
-    pub(super) position: usize,
-    pub(super) subject: Subject,
+pub struct Candidate {
+    pub position: usize,
+    pub subject: Subject,
     /// The nodes that need a lane for it.
-    pub(super) nodes: Vec<NodeId>,
+    pub nodes: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Subject {
+pub enum Subject {
     /// A request with its outcome, by its index in [`Analysis::requests`].
     Request(usize),
     /// The beginning of a fault, by its index in the schedule.
@@ -33,7 +33,7 @@ pub(super) enum Subject {
 }
 
 /// Returns the candidates in the order of the run.
-pub(super) fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
+pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
     let mut candidates = find_traffic(analysis);
     let mut add = |position, subject, nodes| candidates.push(Candidate { position, subject, nodes });
     for (index, request) in analysis.requests.iter().enumerate() {

@@ -3,8 +3,8 @@
 //! The rules of a stage take turns. The first two stages each leave a third of the free rows at first, so that neither crowds out the other.
 
 use super::analysis::Analysis;
+use super::call_rows::CallPlaces;
 use super::candidates::{Candidate, Subject};
-use super::flows::steps::Steps;
 use super::rows::count_rows;
 use super::rules::Proposals;
 use super::timeline::Note;
@@ -22,16 +22,16 @@ pub(super) const SMALL_CLUSTER: usize = 5;
 
 struct Choice<'a, 's> {
     analysis: &'a Analysis<'a>,
-    steps: &'s Steps<'s>,
+    calls: &'s CallPlaces,
     chosen: IndexMap<usize, &'a Candidate>,
     lanes: IndexSet<NodeId>,
     max_lanes: usize,
 }
 
 /// Returns the cited operations, and as many other candidates as fit into `max_rows`.
-pub(super) fn choose<'a>(
+pub fn choose<'a>(
     analysis: &'a Analysis<'a>,
-    steps: &Steps<'_>,
+    calls: &CallPlaces,
     proposals: &Proposals<'a>,
     max_rows: usize,
 ) -> Vec<&'a Candidate> {
@@ -39,7 +39,7 @@ pub(super) fn choose<'a>(
     let shows_all = max_rows >= ROWS_FOR_ALL;
     let mut choice = Choice {
         analysis,
-        steps,
+        calls,
         chosen: cited.iter().map(|candidate| (candidate.position, *candidate)).collect(),
         lanes: cited
             .iter()
@@ -62,7 +62,7 @@ pub(super) fn choose<'a>(
 
 impl<'a> Choice<'a, '_> {
     fn count_rows(&self) -> usize {
-        count_rows(self.analysis, self.steps, &Vec::from_iter(self.chosen.values().copied()))
+        count_rows(self.analysis, self.calls, &Vec::from_iter(self.chosen.values().copied()))
     }
 
     fn has_enough_like(&self, candidate: &Candidate) -> bool {

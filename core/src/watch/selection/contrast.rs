@@ -8,7 +8,7 @@ use crate::base::id::NodeId;
 use crate::base::time::Span;
 
 /// A kind is rare if a node has at most this many events of it, and a start is quiet if it logs at most this many lines.
-pub(super) const FEW: usize = 3;
+pub const FEW: usize = 3;
 /// A start lasts this long, unless the node answers a request first.
 const START_TIME: Span = Span::from_secs(1);
 

@@ -14,7 +14,7 @@ pub(crate) const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "meth
 
 /// A hash that is equal for events which say the same kind of thing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct EventKind(u64);
+pub struct EventKind(u64);
 
 impl EventKind {
     /// Returns the kind of a message with this JSON body: its type, or else its first word, or else its class of sizes.
@@ -43,7 +43,7 @@ impl EventKind {
     }
 
     /// Returns the kind of a line of text: its words without those that have a digit.
-    pub(crate) fn of_line(line: &str) -> EventKind {
+    pub fn of_line(line: &str) -> EventKind {
         EventKind(words(line).filter(|word| !has_digit(word)).fold(0, |hash, word| hash_of(&(hash, word))))
     }
 }

@@ -19,7 +19,7 @@ const MAX_USES: usize = 100;
 const MIN_ID_DIGITS: usize = 4;
 
 /// Iterates over the words with a digit, such as "7" or "order-38". A word such as "lock-id38" also gives its part "id38".
-pub(super) fn find_values(text: &str) -> impl Iterator<Item = &str> {
+pub fn find_values(text: &str) -> impl Iterator<Item = &str> {
     let words =
         text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_').filter(|word| has_digit(word));
     words.flat_map(|word| {

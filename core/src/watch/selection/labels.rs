@@ -45,7 +45,7 @@ pub struct Label {
 }
 
 impl Label {
-    pub(super) fn plain(head: impl Into<String>) -> Label {
+    pub fn plain(head: impl Into<String>) -> Label {
         Label { head: head.into(), fields: Vec::new() }
     }
 }
@@ -59,7 +59,7 @@ impl fmt::Display for Label {
 
 /// How much a label says about the data behind it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Content {
+pub enum Content {
     /// Text or JSON. The label of long data shows only a part.
     Readable,
     /// Bytes in an unknown encoding, with some strings. They are the second field of the label.

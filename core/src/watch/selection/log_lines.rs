@@ -27,19 +27,19 @@ pub(super) fn is_loud(line: &str) -> bool {
 }
 
 /// Returns whether a line says nothing by itself: it continues another one, as a frame of a backtrace does, or prints a whole message.
-pub(super) fn is_noise(line: &str) -> bool {
+pub fn is_noise(line: &str) -> bool {
     let is_indented =
         line.starts_with(char::is_whitespace) && !line.trim_start().starts_with(|c: char| c.is_ascii_digit());
     is_indented || (line.contains('{') && words(line).any(|word| word == "type" || word == "msg_id"))
 }
 
 /// Returns whether a line only records a request of HTTP, as those of an access log do.
-pub(super) fn is_about_access(line: &str) -> bool {
+pub fn is_about_access(line: &str) -> bool {
     line.contains(" HTTP/1.") && !is_loud(line)
 }
 
 /// Returns whether a client program has written a line. The log of its node has it after a name such as "c3: ".
-pub(super) fn is_of_client(line: &str) -> bool {
+pub fn is_of_client(line: &str) -> bool {
     let number = line.strip_prefix('c').and_then(|rest| rest.split_once(": "));
     number.is_some_and(|(number, _)| number.parse::<u32>().is_ok())
 }

@@ -23,12 +23,12 @@ const MAX_RETRY_PAUSE: Span = Span::from_secs(2);
 
 /// An event that is not a repeat, with the repeats that follow it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Series {
-    pub(super) position: usize,
+pub struct Series {
+    pub position: usize,
     /// The number of events, with the first.
-    pub(super) count: usize,
+    pub count: usize,
     /// The position of the last one.
-    pub(super) last: usize,
+    pub last: usize,
     /// Whether a periodic timer caused it, as far as its time shows.
     pub(super) is_on_schedule: bool,
 }

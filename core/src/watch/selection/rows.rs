@@ -4,12 +4,11 @@
 //! nodes, equal messages to one node.
 
 use super::analysis::{Analysis, FaultPeriod, Request, Role};
+use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
 use super::candidates::{Candidate, Subject};
 use super::choice::SMALL_CLUSTER;
 use super::contrast::Novelty;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
-use super::flows::steps::Steps;
-use super::flows::{CHECK_LANE, CLIENT_LANE, name_lane};
 use super::labels::{Label, Labeller, is_http_request};
 use super::log_lines::is_of_client;
 use super::repeats::Series;
@@ -41,12 +40,12 @@ struct Item<'a> {
 }
 
 /// Returns the number of rows that the candidates need.
-pub(super) fn count_rows(analysis: &Analysis<'_>, steps: &Steps<'_>, chosen: &[&Candidate]) -> usize {
-    group(analysis, steps, chosen).len()
+pub fn count_rows(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&Candidate]) -> usize {
+    group(analysis, calls, chosen).len()
 }
 
 /// Returns the items of each row.
-fn group<'a>(analysis: &Analysis<'_>, steps: &Steps<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
+fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
     let mut items = Vec::new();
     for candidate in chosen {
         items.push(Item { position: candidate.position, candidate });
@@ -54,7 +53,7 @@ fn group<'a>(analysis: &Analysis<'_>, steps: &Steps<'_>, chosen: &[&'a Candidate
             items.extend(analysis.requests[index].end.map(|position| Item { position, candidate }));
         }
     }
-    items.retain(|item| !steps.replaced.contains(&item.position));
+    items.retain(|item| !calls.replaced.contains(&item.position));
     items.sort_by_key(|item| item.position);
     for index in 1..items.len() {
         if is_immediate_answer(analysis, items[index]) {
@@ -66,11 +65,11 @@ fn group<'a>(analysis: &Analysis<'_>, steps: &Steps<'_>, chosen: &[&'a Candidate
     }
     let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
     for item in items {
-        let is_after_step = |row: &[Item<'_>]| {
-            steps.list.iter().any(|step| row[0].position < step.place && step.place <= item.position)
+        let is_after_call = |row: &[Item<'_>]| {
+            calls.places.iter().any(|&place| row[0].position < place && place <= item.position)
         };
         match rows.last_mut() {
-            Some(row) if joins(analysis, row, item) && !is_after_step(row) => row.push(item),
+            Some(row) if joins(analysis, row, item) && !is_after_call(row) => row.push(item),
             Some(_) | None => rows.push(vec![item]),
         }
     }
@@ -136,54 +135,80 @@ fn message(analysis: &Analysis<'_>, position: usize) -> (Envelope, Fate) {
     }
 }
 
-/// Returns the rows of the steps and the candidates. If there are fewer than `max_rows`, long gaps of time get a row, too.
-pub(super) fn to_selection(
-    analysis: &Analysis<'_>,
-    mut steps: Steps<'_>,
-    chosen: &[&Candidate],
-    max_rows: usize,
-) -> Selection {
-    let groups = group(analysis, &steps, chosen);
-    steps.join_responses(&Vec::from_iter(groups.iter().map(|items| items[0].position)));
-    let mut times: Vec<Time> = groups.iter().map(|items| analysis.entries[items[0].position].at).collect();
-    times.extend(steps.list.iter().map(|step| step.at));
-    times.sort_unstable();
-    let mut writer = RowWriter::new(analysis, &steps, chosen, &times);
+/// The chosen candidates, grouped into rows that have no words yet.
+pub struct Layout<'a> {
+    analysis: &'a Analysis<'a>,
+    chosen: &'a [&'a Candidate],
+    groups: Vec<Vec<Item<'a>>>,
+}
 
-    let whole = times.last().map_or(Span::ZERO, |last| last.since(times[0]));
-    let mut spare_rows = max_rows.saturating_sub(times.len());
-    let mut rows: Vec<Row> = Vec::new();
-    let mut previous: Option<(usize, Time)> = None;
-    for PlacedRow { row, first, last, until } in writer.merge(&groups) {
-        if let Some((position, at)) = previous
-            && let gap = row.at.since(at)
-            && spare_rows > 0
-            && gap >= MIN_GAP
-            && gap.as_nanos() >= whole.as_nanos() / 3
-        {
-            rows.push(Row { at, ..writer.gap(position, first, gap) });
-            spare_rows -= 1;
-        }
-        rows.push(row);
-        previous = Some((last, until));
-    }
-    if !rows.is_empty() {
-        rows.extend(writer.problem());
+impl<'a> Layout<'a> {
+    pub fn new(analysis: &'a Analysis<'a>, calls: &CallPlaces, chosen: &'a [&'a Candidate]) -> Layout<'a> {
+        Layout { analysis, chosen, groups: group(analysis, calls, chosen) }
     }
 
-    let mut latest = String::new();
-    for row in rows.iter_mut().filter(|row| row.shape != Shape::Gap) {
-        let time = writer.format.format(row.at);
-        if time != latest {
-            (row.time, latest) = (time.clone(), time);
-        }
+    /// Returns the position of the first event of each row.
+    pub fn list_positions(&self) -> Vec<usize> {
+        self.groups.iter().map(|items| items[0].position).collect()
     }
-    Selection {
-        omitted: writer.describe_omitted(),
-        names: writer.lanes.iter().copied().map(name_lane).collect(),
-        has_clients: steps.flows.has_clients,
-        lanes: writer.lanes,
-        rows,
+
+    /// Returns the format for the times of these rows, and of calls at these times.
+    pub fn choose_format(&self, call_times: &[Time]) -> TimeFormat {
+        // The order of the rows tells apart what happens within a millisecond.
+        let to_millis =
+            |time: &Time| Time::from_nanos(time.as_nanos().saturating_add(500_000) / 1_000_000 * 1_000_000);
+        TimeFormat::telling_apart(self.list_times(call_times).iter().map(to_millis))
+    }
+
+    fn list_times(&self, call_times: &[Time]) -> Vec<Time> {
+        let mut times = call_times.to_vec();
+        times.extend(self.groups.iter().map(|items| self.analysis.entries[items[0].position].at));
+        times.sort_unstable();
+        times
+    }
+
+    /// Returns these rows and those of the calls. If there are fewer than `max_rows`, long gaps of time get a
+    /// row, too.
+    pub fn to_selection(&self, calls: &CallRows, max_rows: usize) -> Selection {
+        let call_times = Vec::from_iter(calls.rows.iter().map(|(_, row)| row.at));
+        let times = self.list_times(&call_times);
+        let mut writer = RowWriter::new(self.analysis, calls, self.chosen, self.choose_format(&call_times));
+
+        let whole = times.last().map_or(Span::ZERO, |last| last.since(times[0]));
+        let mut spare_rows = max_rows.saturating_sub(times.len());
+        let mut rows: Vec<Row> = Vec::new();
+        let mut previous: Option<(usize, Time)> = None;
+        for PlacedRow { row, first, last, until } in writer.merge(&self.groups) {
+            if let Some((position, at)) = previous
+                && let gap = row.at.since(at)
+                && spare_rows > 0
+                && gap >= MIN_GAP
+                && gap.as_nanos() >= whole.as_nanos() / 3
+            {
+                rows.push(Row { at, ..writer.gap(position, first, gap) });
+                spare_rows -= 1;
+            }
+            rows.push(row);
+            previous = Some((last, until));
+        }
+        if !rows.is_empty() {
+            rows.extend(writer.problem());
+        }
+
+        let mut latest = String::new();
+        for row in rows.iter_mut().filter(|row| row.shape != Shape::Gap) {
+            let time = writer.format.format(row.at);
+            if time != latest {
+                (row.time, latest) = (time.clone(), time);
+            }
+        }
+        Selection {
+            omitted: writer.describe_omitted(),
+            names: writer.lanes.iter().copied().map(name_lane).collect(),
+            has_clients: calls.has_clients,
+            lanes: writer.lanes,
+            rows,
+        }
     }
 }
 
@@ -197,7 +222,7 @@ struct PlacedRow {
 
 struct RowWriter<'a> {
     analysis: &'a Analysis<'a>,
-    steps: &'a Steps<'a>,
+    calls: &'a CallRows,
     lanes: Vec<NodeId>,
     format: TimeFormat,
     /// The positions of the chosen candidates.
@@ -212,9 +237,9 @@ struct RowWriter<'a> {
 impl<'a> RowWriter<'a> {
     fn new(
         analysis: &'a Analysis<'a>,
-        steps: &'a Steps<'a>,
+        calls: &'a CallRows,
         chosen: &[&Candidate],
-        times: &[Time],
+        format: TimeFormat,
     ) -> RowWriter<'a> {
         let mut lanes: IndexSet<NodeId> =
             chosen.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
@@ -232,44 +257,33 @@ impl<'a> RowWriter<'a> {
             lanes.extend(&analysis.cluster);
         }
         lanes.extend(analysis.focus.problem.as_ref().and(analysis.focus.nodes.first()));
-        lanes.extend(steps.list_lanes());
-        lanes.extend((steps.flows.has_clients && !clients.is_empty()).then_some(CLIENT_LANE));
+        lanes.extend(calls.lanes.keys());
+        lanes.extend((calls.has_clients && !clients.is_empty()).then_some(CLIENT_LANE));
         let mut lanes = Vec::from_iter(lanes);
-        lanes.sort_by_cached_key(|lane| steps.rank_lane(*lane));
-        // The order of the rows tells apart what happens within a millisecond.
-        let to_millis =
-            |time: &Time| Time::from_nanos(time.as_nanos().saturating_add(500_000) / 1_000_000 * 1_000_000);
+        lanes.sort_by_cached_key(|lane| calls.rank_lane(*lane));
         RowWriter {
             analysis,
-            steps,
+            calls,
             lanes,
-            format: TimeFormat::telling_apart(times.iter().map(to_millis)),
+            format,
             positions: chosen.iter().map(|candidate| candidate.position).collect(),
             names_clients: clients.len() > 1 && analysis.values.is_empty(),
             wording: find_wording(&analysis.focus.cited),
-            shown: Tally {
-                requests: steps
-                    .requests
-                    .iter()
-                    .filter(|index| steps.replaced.contains(&analysis.requests[**index].invoke))
-                    .count(),
-                messages: steps.count_messages(),
-                ..Tally::default()
-            },
+            shown: Tally { requests: calls.request_count, messages: calls.message_count, ..Tally::default() },
         }
     }
 
-    /// Returns the rows of the groups and of the steps, in the order of the run.
+    /// Returns the rows of the groups and of the calls, in the order of the run.
     fn merge(&mut self, groups: &[Vec<Item<'_>>]) -> Vec<PlacedRow> {
         let mut rows = Vec::new();
-        let mut steps = self.steps.list.iter().peekable();
+        let mut calls = self.calls.rows.iter().peekable();
         for items in groups.iter().map(Some).chain([None]) {
-            while let Some(step) =
-                steps.next_if(|step| items.is_none_or(|items| step.place <= items[0].position))
+            while let Some((place, row)) =
+                calls.next_if(|(place, _)| items.is_none_or(|items| *place <= items[0].position))
             {
-                let last = step.place.saturating_sub(1);
-                let row = Row { states: self.states_at(last), ..self.steps.to_row(step, self.format) };
-                rows.push(PlacedRow { row, first: step.place, last, until: step.at });
+                let last = place.saturating_sub(1);
+                let row = Row { states: self.states_at(last), ..row.clone() };
+                rows.push(PlacedRow { until: row.at, row, first: *place, last });
             }
             if let Some(items) = items {
                 let last = items[items.len() - 1].position;
@@ -413,15 +427,15 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// Returns how the beginning or the outcome of a request is drawn. An arrow stands for the packets of a client that no step shows.
+    /// Returns how the beginning or the outcome of a request is drawn. An arrow stands for the packets of a client that no call shows.
     fn shape_request(&self, request: &Request, position: usize) -> Shape {
         let Analysis { entries, requests, .. } = self.analysis;
         let event = &entries[position].event;
         let node = event.actor().unwrap_or(request.node);
-        let is_followed = self.steps.requests.iter().any(|index| requests[*index].invoke == request.invoke);
+        let is_followed = self.calls.requests.iter().any(|index| requests[*index].invoke == request.invoke);
         let arrow = |src, dst| Shape::Arrows(vec![Arrow { src, dst, is_dropped: false }]);
         match event {
-            _ if !self.steps.flows.has_clients => Shape::Marks(Mark::Request, vec![node]),
+            _ if !self.calls.has_clients => Shape::Marks(Mark::Request, vec![node]),
             Event::Invoke { .. } if !is_followed => arrow(CLIENT_LANE, node),
             Event::Ends { outcome: Outcome::Ok, .. } if !is_followed => arrow(node, CLIENT_LANE),
             _ => Shape::Marks(Mark::Request, vec![CLIENT_LANE]),
@@ -585,10 +599,8 @@ impl<'a> RowWriter<'a> {
                     && is_of_client(&entries[item.position].body)
                     && self.lanes.contains(&CLIENT_LANE);
                 nodes.insert(if is_of_client { CLIENT_LANE } else { node });
-                self.shown.add(
-                    &entries[item.position].event,
-                    if self.steps.flows.is_service { 1 } else { series.count },
-                );
+                self.shown
+                    .add(&entries[item.position].event, if self.calls.is_service { 1 } else { series.count });
             }
         }
         let shape =
@@ -596,7 +608,7 @@ impl<'a> RowWriter<'a> {
         let remark = match note {
             Note::File { syncs: true, .. } => self.describe_sync(series.position),
             // The repeats may belong to other requests.
-            _ if self.steps.flows.is_service => None,
+            _ if self.calls.is_service => None,
             _ => self.describe_repeats(&series),
         };
         self.new_row(series.position, shape, label, &Vec::from_iter(remark))
@@ -699,7 +711,7 @@ impl<'a> RowWriter<'a> {
             text += &format!("; the run is too long to keep its messages after {}", self.format.format(at));
         }
         let omitted = (!text.is_empty()).then(|| format!("not shown: {text}"));
-        Vec::from_iter(omitted.into_iter().chain(self.steps.flows.advise_on_encryption())).join("; ")
+        Vec::from_iter(omitted.into_iter().chain(self.calls.advice.clone())).join("; ")
     }
 }
 
@@ -708,7 +720,7 @@ fn is_fault(life: Life) -> bool {
 }
 
 /// Says why a message did not arrive. `None` if it did.
-pub(super) fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
+pub fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
     Some(match fate {
         Fate::Delivered => return None,
         Fate::Unsent(failure) => failure.describe().to_owned(),

@@ -27,16 +27,16 @@ const MAX_SEARCHED: usize = 200;
 type List<'a> = Vec<&'a Candidate>;
 
 #[derive(Clone)]
-pub(super) struct Proposals<'a> {
+pub struct Proposals<'a> {
     /// The requests that prove the problem.
-    pub(super) cited: List<'a>,
-    pub(super) faults: List<'a>,
+    pub cited: List<'a>,
+    pub faults: List<'a>,
     /// What is unusual, what belongs to the cited requests, and context.
-    pub(super) stages: [List<'a>; 3],
-    pub(super) rest: List<'a>,
+    pub stages: [List<'a>; 3],
+    pub rest: List<'a>,
 }
 
-pub(super) fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> Proposals<'a> {
+pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> Proposals<'a> {
     let rules = Rules::new(analysis, candidates);
     let mut faults = rules.faults();
     let other_faults = faults.split_off(FIRST_FAULTS.min(faults.len())).concat();

@@ -17,14 +17,14 @@ const MAX_NUMBERS: usize = 64;
 
 /// The text of an event.
 #[derive(Debug)]
-pub(super) struct Text {
-    pub(super) label: Label,
-    pub(super) content: Content,
+pub struct Text {
+    pub label: Label,
+    pub content: Content,
     /// The hash of the whole text.
-    pub(super) hash: u64,
-    pub(super) kind: EventKind,
+    pub hash: u64,
+    pub kind: EventKind,
     /// The kind of the whole label. For a message it is finer than `kind`, because it has the names and the words of the fields.
-    pub(super) template: EventKind,
+    pub template: EventKind,
     pub(super) numbers: Vec<Number>,
     /// The hashes of tokens such as "n0.40".
     pub(super) identifiers: Vec<u64>,
@@ -45,7 +45,7 @@ pub(super) struct Number {
 
 /// The texts of all entries. Entries with equal bodies share one.
 #[derive(Debug)]
-pub(super) struct Texts {
+pub struct Texts {
     distinct: Vec<Text>,
     indices: Vec<u32>,
 }
@@ -87,7 +87,7 @@ impl Texts {
         Texts { distinct, indices }
     }
 
-    pub(super) fn at(&self, position: usize) -> &Text {
+    pub fn at(&self, position: usize) -> &Text {
         &self.distinct[self.indices[position] as usize]
     }
 }

@@ -1,13 +1,12 @@
 //! The observer that keeps the events from which a diagram is selected.
 //!
-//! It only copies, and reads TCP connections: other bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
+//! It only copies, and passes packets to their reader: other bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
 //! the history of a run. Messages and log lines are kept up to a limit.
 
 use rumormill_node::internal::is_log_file;
 
 use super::contrast::{FEW, find_starts};
 use super::event_kind::EventKind;
-use super::transfers::{Passage, Transfers};
 use super::{Focus, Tally};
 use crate::base::hash::IndexSet;
 use crate::base::id::{ClientId, NodeId, NodeSet};
@@ -20,6 +19,7 @@ use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::{describe_stall, describe_wait};
+use crate::watch::packets::{PacketReader, Passage};
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
@@ -35,7 +35,7 @@ const MAX_ERROR_CHARS: usize = 200;
 #[derive(Clone, Debug, Default)]
 pub struct Timeline {
     pub(super) entries: Vec<Entry>,
-    pub(super) transfers: Transfers,
+    pub(crate) packets: Option<Box<dyn PacketReader>>,
     /// The messages and log lines that were not kept.
     pub(super) discarded: Tally,
     /// The time of the first message or note that was not kept, if all later ones were not kept either.
@@ -78,13 +78,13 @@ impl Usage {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Entry {
-    pub(super) at: Time,
+pub struct Entry {
+    pub at: Time,
     /// The number of the event in the run.
-    pub(super) serial: u64,
+    pub serial: u64,
     pub(super) event: Event,
     /// JSON, or the text of a log line or an error.
-    pub(super) body: Box<str>,
+    pub body: Box<str>,
     is_pinned: bool,
 }
 
@@ -115,7 +115,7 @@ pub(super) enum Event {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Life {
+pub enum Life {
     Starts,
     Restarts,
     Crashes,
@@ -136,7 +136,7 @@ pub(super) enum Outcome {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub enum Fate {
     Delivered,
     Dropped(Cause),
     Unsent(SendFailure),
@@ -144,7 +144,7 @@ pub(super) enum Fate {
 
 /// What happens at one node, apart from messages and requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Note {
+pub enum Note {
     Log,
     Emits,
     Asks(Service),
@@ -198,7 +198,7 @@ impl Timeline {
 
     /// Returns whether client programs have used TCP.
     pub fn has_clients(&self) -> bool {
-        self.transfers.list.iter().any(|(passage, _)| matches!(passage.src, PacketHost::Client(_)))
+        self.packets.as_ref().is_some_and(|packets| packets.has_clients())
     }
 
     pub(crate) fn set_passing_run(&mut self, run: Timeline) {
@@ -265,13 +265,12 @@ impl Timeline {
     fn push_message(&mut self, at: Time, envelope: Envelope, fate: Fate, message: &dyn Payload) {
         let event = Event::Message(envelope, fate);
         // The messages of Rust nodes know their type, and are no packets.
-        if message.type_name().is_none() {
+        if let Some(packets) = &mut self.packets
+            && message.type_name().is_none()
+        {
             let [src, dst] = [envelope.src, envelope.dst].map(PacketHost::Node);
             let passage = Passage { src, dst, sent: envelope.sent, at, serial: self.serial, fate };
-            let body = message.body();
-            if let Some(body) =
-                self.transfers.add(passage, &body).and_then(|segment| segment.to_readable_body(&body))
-            {
+            if let Some(body) = packets.keep(passage, &message.body()).readable_body {
                 return self.push_traffic(at, event, Ok(&JsonBody::new(body)));
             }
         }
@@ -382,8 +381,10 @@ impl Observer for Timeline {
             TraceEvent::Packet { src, dst, sent, body } => {
                 let is_down = matches!(dst, PacketHost::Node(node) if self.down_nodes.contains(&node));
                 let fate = if is_down { Fate::Dropped(Cause::Down) } else { Fate::Delivered };
-                self.transfers
-                    .add(Passage { src, dst, sent, at: now, serial: self.serial, fate }, &body.body());
+                if let Some(packets) = &mut self.packets {
+                    packets
+                        .keep(Passage { src, dst, sent, at: now, serial: self.serial, fate }, &body.body());
+                }
             }
             TraceEvent::Drop(envelope, cause, message) => {
                 let fate = message.send_failure().map_or(Fate::Dropped(cause), Fate::Unsent);
@@ -419,11 +420,9 @@ impl Observer for Timeline {
             TraceEvent::Wait { node, waiter, awaited, since } => {
                 let (at, event) = (since.unwrap_or(now), Event::Note(node, Note::Waits));
                 let position = self.entries.partition_point(|entry| entry.at <= at);
-                let transfers = &self.transfers.list;
-                let next_transfer = transfers.get(transfers.partition_point(|(passage, _)| passage.at <= at));
                 let next_serials = [
                     self.entries.get(position).map(|next| next.serial),
-                    next_transfer.map(|(next, _)| next.serial),
+                    self.packets.as_ref().and_then(|packets| packets.find_serial_after(at)),
                 ];
                 let serial = next_serials.into_iter().flatten().fold(self.serial, u64::min).saturating_sub(1);
                 let body = describe_wait(waiter, awaited, since).into();

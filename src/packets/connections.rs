@@ -10,10 +10,10 @@ use std::net::SocketAddr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rumormill_core::internal::{Arrival, PacketText};
 use serde::Deserialize;
 
 use crate::base::hash::IndexMap;
-use crate::sim::TraceEvent;
 
 mod bytes;
 mod dialogue;
@@ -36,13 +36,6 @@ pub(super) struct Connections {
     /// The latest connection between two addresses, the lower one first.
     by_addresses: IndexMap<[SocketAddr; 2], Connection>,
     count: usize,
-}
-
-/// Whether a packet has reached its receiver.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Arrival {
-    Delivered,
-    Dropped,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,15 +64,20 @@ pub(super) struct Segment {
 }
 
 impl Segment {
+    /// Returns the words for its packet, which has this JSON body.
+    pub(super) fn to_text(&self, body: &str) -> PacketText {
+        PacketText { messages: self.describe(), readable_body: self.to_readable_body(body) }
+    }
+
     /// Returns its messages in one line, if it has any in a known protocol.
-    pub(super) fn describe(&self) -> Option<String> {
+    fn describe(&self) -> Option<String> {
         let texts: Vec<&str> = self.messages.iter().map(|message| message.text.as_str()).collect();
         (self.protocol.is_known() && !texts.is_empty()).then(|| texts.join("; "))
     }
 
     /// Returns the JSON body of its packet with SQL or a result in place of the bytes. `None` for other
     /// protocols, which are text.
-    pub(super) fn to_readable_body(&self, body: &str) -> Option<String> {
+    fn to_readable_body(&self, body: &str) -> Option<String> {
         if self.protocol != Protocol::Sql {
             return None;
         }
@@ -111,7 +109,7 @@ struct Packet {
 
 /// Returns whether a JSON body may be that of a TCP packet which does more than acknowledge. This saves
 /// parsing most others.
-pub fn is_tcp_segment(body: &str) -> bool {
+pub(crate) fn is_tcp_segment(body: &str) -> bool {
     body.strip_prefix(r#"{"type":"tcp"#).is_some_and(|rest| !rest.starts_with("_ack"))
 }
 
@@ -172,20 +170,6 @@ struct WaitingSegment {
 }
 
 impl Connections {
-    /// Like [`read`](Connections::read), for any event.
-    pub(super) fn see(&mut self, event: &TraceEvent<'_>) -> Option<Segment> {
-        let (body, arrival) = match *event {
-            TraceEvent::Deliver(_, body) | TraceEvent::Packet { body, .. } => (body, Arrival::Delivered),
-            TraceEvent::Drop(_, _, body) => (body, Arrival::Dropped),
-            _ => return None,
-        };
-        // Only the messages of Rust nodes know their type, and serializing millions of them would take long.
-        if body.type_name().is_some() {
-            return None;
-        }
-        self.read(&body.body(), arrival)
-    }
-
     /// Reads the next packet of the run. Returns `None` for other messages, for acknowledgements, and for a
     /// segment that has arrived before or waits for an earlier one.
     pub(super) fn read(&mut self, body: &str, arrival: Arrival) -> Option<Segment> {

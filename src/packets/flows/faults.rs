@@ -1,6 +1,8 @@
 //! Finds the faults that have hit the shown calls. A failure that is not fully shrunk has many others, which
 //! may be nearer in time.
 
+use rumormill_core::internal::selection::{Analysis, Candidate, Life, Subject};
+
 use super::calls::{Call, Leg};
 use super::steps::Steps;
 use super::to_lane;
@@ -8,9 +10,6 @@ use crate::base::hash::IndexSet;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::sim::fault::FaultKind;
-use crate::watch::selection::analysis::Analysis;
-use crate::watch::selection::candidates::{Candidate, Subject};
-use crate::watch::selection::timeline::Life;
 
 /// A fault that could have a row.
 struct Hit<'c> {
@@ -59,10 +58,7 @@ impl<'c> Hit<'c> {
 impl Steps<'_> {
     /// Returns the faults that break a call off, then those that drop or delay one, then the first that ends
     /// each server after a call.
-    pub(in crate::watch::selection) fn find_faults<'c>(
-        &self,
-        candidates: &[&'c Candidate],
-    ) -> Vec<&'c Candidate> {
+    pub(in crate::packets) fn find_faults<'c>(&self, candidates: &[&'c Candidate]) -> Vec<&'c Candidate> {
         let mut hits: Vec<Hit<'c>> =
             candidates.iter().filter_map(|candidate| Hit::new(self.analysis, candidate)).collect();
         hits.sort_by_key(|hit| hit.candidate.position);

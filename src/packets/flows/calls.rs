@@ -1,12 +1,13 @@
 //! Turns the segments of a run into calls: each request with its response, or with the end of its connection.
 
+use rumormill_core::internal::Passage;
+use rumormill_core::internal::selection::Fate;
+
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::time::{Span, Time};
+use crate::packets::connections::message::{Effect, Message, MessageKind, OK, Protocol, Side};
+use crate::packets::connections::{Segment, SegmentKind};
 use crate::sim::PacketHost;
-use crate::watch::connections::message::{Effect, Message, MessageKind, OK, Protocol, Side};
-use crate::watch::connections::{Segment, SegmentKind};
-use crate::watch::selection::timeline::Fate;
-use crate::watch::selection::transfers::Passage;
 
 #[derive(Clone, Debug)]
 pub(super) struct Call<'a> {

@@ -6,16 +6,15 @@
 
 use std::cmp::Reverse;
 
+use rumormill_core::internal::Passage;
+use rumormill_core::internal::selection::{Analysis, EventKind, find_values};
+
 use super::calls::Call;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
+use crate::packets::connections::message::Effect;
 use crate::sim::PacketHost;
-use crate::watch::connections::message::Effect;
-use crate::watch::selection::analysis::Analysis;
-use crate::watch::selection::event_kind::EventKind;
-use crate::watch::selection::identifiers::find_values;
-use crate::watch::selection::transfers::Passage;
 
 /// A call counts as the immediate result of an input for this long.
 const REACTION_TIME: Span = Span::from_nanos(200_000);

@@ -3,17 +3,14 @@
 //! The calls tell most of the story there. So other messages, the writes of a database and the lines of an
 //! access log would only be noise.
 
-use super::analysis::{Analysis, Role};
-use super::candidates::{Candidate, Subject};
-use super::contrast::FEW;
+use rumormill_core::internal::selection::{
+    Analysis, Candidate, Content, FEW, Life, Note, Proposals, Role, Subject, find_values, is_about_access,
+    is_noise, is_of_client,
+};
+
 use super::flows::steps::Steps;
-use super::identifiers::find_values;
-use super::labels::Content;
-use super::log_lines::{is_about_access, is_noise, is_of_client};
-use super::rules::Proposals;
-use super::timeline::{Life, Note};
 use crate::base::hash::IndexSet;
-use crate::watch::connections::is_tcp_segment;
+use crate::packets::connections::is_tcp_segment;
 
 /// Maximum number of faults, and of the rows that are neither faults nor calls.
 pub(super) const MAX_FAULTS: usize = 8;

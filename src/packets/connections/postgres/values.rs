@@ -1,8 +1,8 @@
 //! The values that PostgreSQL and its drivers send in binary format.
 
-use crate::watch::connections::bytes::{Bytes, to_signed};
-use crate::watch::connections::message::as_text;
-use crate::watch::connections::sql::{NULL, format_clock, to_literal};
+use crate::packets::connections::bytes::{Bytes, to_signed};
+use crate::packets::connections::message::as_text;
+use crate::packets::connections::sql::{NULL, format_clock, to_literal};
 
 // The ids of types in the catalogue `pg_type`.
 const UNSPECIFIED: u64 = 0;

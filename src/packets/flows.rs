@@ -5,14 +5,14 @@
 //! `suspects` the flows that explain the failure. `steps` takes the calls that fit into a diagram, `faults`
 //! finds what has hit them, and `wording` puts them into words.
 
-use rumormill_node::internal::label_of;
+use rumormill_core::internal::selection::{Analysis, CHECK_LANE, CLIENT_LANE};
+use rumormill_core::internal::{PacketReader as _, label_of};
 
-use super::analysis::Analysis;
-use super::timeline::Timeline;
+use super::transfers::Transfers;
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
+use crate::packets::connections::message::{Effect, Protocol};
 use crate::sim::PacketHost;
-use crate::watch::connections::message::{Effect, Protocol};
 
 mod calls;
 mod faults;
@@ -25,10 +25,6 @@ use calls::Call;
 use owners::{Flow, Owner, Source};
 use suspects::Suspects;
 
-/// The lanes of all clients, and of the checks. No node has such an id.
-pub(super) const CLIENT_LANE: NodeId = NodeId(u32::MAX - 1);
-pub(super) const CHECK_LANE: NodeId = NodeId(u32::MAX);
-
 #[derive(Default)]
 pub(super) struct Flows<'a> {
     calls: Vec<Call<'a>>,
@@ -38,33 +34,26 @@ pub(super) struct Flows<'a> {
     suspects: Suspects,
     /// The serial numbers of the segments with new data that belong to no call.
     pub(super) serials: IndexSet<u64>,
-    /// Whether clients have sent packets.
-    pub(super) has_clients: bool,
     /// Whether the followed requests pass through several tiers, or consist of SQL. Their calls then get most
     /// of a diagram.
     pub(super) is_service: bool,
 }
 
 impl<'a> Flows<'a> {
-    pub(super) fn new(timeline: &'a Timeline, analysis: &Analysis<'_>) -> Flows<'a> {
-        let transfers = &timeline.transfers.list;
-        let end = timeline.entries.get(analysis.entries.len()).map_or(u64::MAX, |entry| entry.serial);
-        let count = transfers.partition_point(|(passage, _)| {
-            passage.serial < end && analysis.focus.until.is_none_or(|until| passage.at <= until)
+    pub(super) fn new(kept: &'a Transfers, analysis: &Analysis<'_>) -> Flows<'a> {
+        let count = kept.list.partition_point(|(passage, _)| {
+            passage.serial < analysis.end_serial && analysis.focus.until.is_none_or(|until| passage.at <= until)
         });
-        let transfers = &transfers[..count];
-        if !timeline.has_clients() {
-            return Flows::default();
-        }
+        let transfers = &kept.list[..count];
 
         let (mut calls, serials) = calls::find_calls(transfers);
         // The responses to the last calls of a very long run have not been kept.
-        if timeline.transfers.full_at().is_some() && count == timeline.transfers.list.len() {
+        if kept.full_at().is_some() && count == kept.list.len() {
             let unanswered = calls.iter_mut().filter(|call| call.response.is_none());
             unanswered.for_each(|call| call.awaits_response = false);
         }
         let (flows, owners) = owners::find_flows(&calls, analysis);
-        let mut flows = Flows { calls, owners, flows, serials, has_clients: true, ..Flows::default() };
+        let mut flows = Flows { calls, owners, flows, serials, ..Flows::default() };
         flows.suspects = suspects::find_suspects(&flows, analysis);
         flows.is_service = flows.has_tiers(analysis);
         flows
@@ -122,13 +111,5 @@ fn to_lane(host: PacketHost) -> NodeId {
         PacketHost::Node(node) => node,
         PacketHost::Client(_) => CLIENT_LANE,
         _ => CHECK_LANE,
-    }
-}
-
-pub(super) fn name_lane(lane: NodeId) -> String {
-    match lane {
-        CLIENT_LANE => "client".to_owned(),
-        CHECK_LANE => PacketHost::Checks.to_string(),
-        node => node.to_string(),
     }
 }

@@ -1,15 +1,17 @@
 //! Takes the calls of the chosen flows that fit into a diagram, and finds the place of each of their messages
 //! among the other events.
 
+use rumormill_core::internal::LaneState;
+use rumormill_core::internal::selection::{Analysis, CallPlaces, CallRows, LaneRank, MIN_HANG, Role};
+
 use super::calls::{Call, Leg};
-use super::{CHECK_LANE, CLIENT_LANE, Flows, to_lane};
+use super::{Flows, to_lane};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+use crate::base::rounded::TimeFormat;
 use crate::base::time::Time;
+use crate::packets::connections::message::{Effect, OK, Protocol};
 use crate::sim::PacketHost;
-use crate::watch::connections::message::{Effect, OK, Protocol};
-use crate::watch::selection::LaneState;
-use crate::watch::selection::analysis::{Analysis, MIN_HANG, Role};
 
 /// Of equal calls in a flow, this many are shown, and then the last one.
 const FIRST_REPEATS: usize = 2;
@@ -19,27 +21,27 @@ const CALLS_BEFORE_FAULT: usize = 12;
 const CALLS_OF_WITNESS: usize = 3;
 
 /// The rows that follow requests.
-pub(in crate::watch::selection) struct Steps<'a> {
-    pub(in crate::watch::selection) flows: &'a Flows<'a>,
+pub(in crate::packets) struct Steps<'a> {
+    pub(in crate::packets) flows: &'a Flows<'a>,
     pub(super) analysis: &'a Analysis<'a>,
     /// The indices of the chosen calls.
     pub(super) calls: IndexSet<usize>,
     /// The calls that are not chosen only because there is no room.
     pub(super) left_out: IndexSet<usize>,
     /// The messages of the chosen calls, in the order of the run.
-    pub(in crate::watch::selection) list: Vec<Step<'a>>,
+    pub(in crate::packets) list: Vec<Step<'a>>,
     /// The requests of the chosen calls, by their indices in [`Analysis::requests`].
-    pub(in crate::watch::selection) requests: IndexSet<usize>,
+    pub(in crate::packets) requests: IndexSet<usize>,
     /// The positions of the beginnings and outcomes of requests that would only repeat a step.
-    pub(in crate::watch::selection) replaced: IndexSet<usize>,
+    pub(in crate::packets) replaced: IndexSet<usize>,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(in crate::watch::selection) struct Step<'a> {
+pub(in crate::packets) struct Step<'a> {
     /// The position of the first entry after it.
-    pub(in crate::watch::selection) place: usize,
+    pub(in crate::packets) place: usize,
     /// When the message arrives or is dropped. If its sender goes down before that, when it is sent.
-    pub(in crate::watch::selection) at: Time,
+    pub(in crate::packets) at: Time,
     pub(super) call: usize,
     pub(super) part: Part,
     pub(super) leg: Leg<'a>,
@@ -69,7 +71,7 @@ enum Need {
 
 impl<'a> Steps<'a> {
     /// Chooses calls for about `max_rows` rows.
-    pub(in crate::watch::selection) fn choose(
+    pub(in crate::packets) fn choose(
         flows: &'a Flows<'a>,
         analysis: &'a Analysis<'a>,
         max_rows: usize,
@@ -146,7 +148,7 @@ impl<'a> Steps<'a> {
     }
 
     /// Estimates the number of rows. A call needs one, unless it is disturbed or causes others.
-    pub(in crate::watch::selection) fn count_rows(&self) -> usize {
+    pub(in crate::packets) fn count_rows(&self) -> usize {
         let parents: IndexSet<usize> =
             self.calls.iter().flat_map(|call| self.list_ancestors(*call)).collect();
         let count = |index: &usize| {
@@ -297,7 +299,7 @@ impl<'a> Steps<'a> {
     ///
     /// Such a row is about the server, which gets the request and answers. Only messages that arrive after
     /// its answer may lie between.
-    pub(in crate::watch::selection) fn join_responses(&mut self, others: &[usize]) {
+    pub(in crate::packets) fn join_responses(&mut self, others: &[usize]) {
         for last in (0..self.list.len()).rev() {
             let response = self.list[last];
             let first = self.list[..last].iter().rposition(|step| step.call == response.call);
@@ -331,7 +333,7 @@ impl<'a> Steps<'a> {
     }
 
     /// Returns whether a node works on a shown call of a main flow at this time.
-    pub(in crate::watch::selection) fn is_serving(&self, node: NodeId, at: Time) -> bool {
+    pub(in crate::packets) fn is_serving(&self, node: NodeId, at: Time) -> bool {
         let Flows { calls, owners, suspects, .. } = self.flows;
         self.calls.iter().filter(|index| suspects.main.contains(&owners[**index].flow)).any(|index| {
             let call = &calls[*index];
@@ -342,7 +344,7 @@ impl<'a> Steps<'a> {
 
     /// Returns whether a database answers a shown statement with an error at this time. Its log then only
     /// repeats that.
-    pub(in crate::watch::selection) fn has_sql_error(&self, node: NodeId, at: Time) -> bool {
+    pub(in crate::packets) fn has_sql_error(&self, node: NodeId, at: Time) -> bool {
         self.list.iter().any(|step| {
             let call = &self.flows.calls[step.call];
             call.is_error
@@ -352,13 +354,30 @@ impl<'a> Steps<'a> {
         })
     }
 
-    pub(in crate::watch::selection) fn list_lanes(&self) -> impl Iterator<Item = NodeId> {
-        self.list.iter().flat_map(|step| [step.leg.passage.src, step.leg.passage.dst]).map(to_lane)
+    pub(in crate::packets) fn to_places(&self) -> CallPlaces {
+        CallPlaces {
+            places: self.list.iter().map(|step| step.place).collect(),
+            replaced: self.replaced.clone(),
+        }
     }
 
-    /// Returns a key that sorts lanes as requests travel: the client, the tiers, and then what only
-    /// background jobs use.
-    pub(in crate::watch::selection) fn rank_lane(&self, lane: NodeId) -> impl Ord + use<> {
+    pub(in crate::packets) fn to_rows(&self, format: TimeFormat) -> CallRows {
+        let hosts = self.list.iter().flat_map(|step| [step.leg.passage.src, step.leg.passage.dst]);
+        let lanes: IndexSet<NodeId> = hosts.map(to_lane).collect();
+        let is_replaced = |index: &&usize| self.replaced.contains(&self.analysis.requests[**index].invoke);
+        CallRows {
+            rows: self.list.iter().map(|step| (step.place, self.to_row(step, format))).collect(),
+            lanes: lanes.into_iter().map(|lane| (lane, self.rank_lane(lane))).collect(),
+            requests: self.requests.clone(),
+            request_count: self.requests.iter().filter(is_replaced).count(),
+            message_count: self.count_messages(),
+            has_clients: true,
+            is_service: self.flows.is_service,
+            advice: self.flows.advise_on_encryption(),
+        }
+    }
+
+    fn rank_lane(&self, lane: NodeId) -> LaneRank {
         let Flows { calls, owners, flows, is_service, .. } = self.flows;
         let served = self.calls.iter().filter(|call| *is_service && to_lane(calls[**call].callee) == lane);
         let of_requests = served.clone().filter(|call| flows[owners[**call].flow].request().is_some());
@@ -368,12 +387,10 @@ impl<'a> Steps<'a> {
             .chain(made.map(|call| self.list_ancestors(*call).count()))
             .max()
             .filter(|depth| *depth > 0);
-        (
-            lane != CLIENT_LANE,
-            lane == CHECK_LANE,
-            depth.unwrap_or(usize::MAX),
-            depth.is_none() && served.count() > 0,
-            lane,
-        )
+        match depth {
+            Some(depth) => LaneRank::Tier(depth),
+            None if served.count() > 0 => LaneRank::Background,
+            None => LaneRank::Other,
+        }
     }
 }

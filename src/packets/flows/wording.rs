@@ -1,5 +1,8 @@
 //! Puts the steps of flows into words, and shortens long statements and results.
 
+use rumormill_core::internal::selection::{Role, describe_fate, find_values};
+use rumormill_core::internal::{Arrow, Label, Row, Shape};
+
 use super::calls::Call;
 use super::owners::Source;
 use super::steps::{Part, Step, Steps};
@@ -7,13 +10,9 @@ use super::{Flows, to_lane};
 use crate::base::hash::IndexSet;
 use crate::base::rounded::{TimeFormat, format_span};
 use crate::base::text::{format_count, truncate_chars};
+use crate::packets::connections::message::{Effect, Protocol, without_middle};
+use crate::packets::connections::sql::abbreviate;
 use crate::sim::PacketHost;
-use crate::watch::connections::message::{Effect, Protocol, without_middle};
-use crate::watch::connections::sql::abbreviate;
-use crate::watch::selection::analysis::Role;
-use crate::watch::selection::identifiers::find_values;
-use crate::watch::selection::rows::describe_fate;
-use crate::watch::selection::{Arrow, Label, Row, Shape};
 
 /// Maximum lengths of a request and of a response, in characters.
 const MAX_REQUEST_CHARS: usize = 220;
@@ -27,7 +26,7 @@ const CONTEXT_CHARS: usize = 14;
 
 impl Steps<'_> {
     /// Returns the row of a step, without its time as text and without the states of the lanes.
-    pub(in crate::watch::selection) fn to_row(&self, step: &Step<'_>, format: TimeFormat) -> Row {
+    pub(in crate::packets) fn to_row(&self, step: &Step<'_>, format: TimeFormat) -> Row {
         let Flows { calls, owners, flows, .. } = self.flows;
         let call = &calls[step.call];
         let text = match step.part {
@@ -66,7 +65,7 @@ impl Steps<'_> {
     }
 
     /// Returns the number of messages between nodes that the rows show.
-    pub(in crate::watch::selection) fn count_messages(&self) -> usize {
+    pub(in crate::packets) fn count_messages(&self) -> usize {
         let calls =
             self.calls.iter().map(|index| &self.flows.calls[*index]).filter(|call| call.is_from_node());
         calls.flat_map(Call::legs).map(|leg| leg.passage.serial).collect::<IndexSet<_>>().len()

@@ -6,16 +6,14 @@
 
 use std::cmp::Reverse;
 
+use rumormill_core::internal::selection::{Analysis, EventKind, FEW, find_values};
+
 use super::calls::Call;
 use super::owners::Source;
 use super::{Flows, to_lane};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::time::{Span, Time};
-use crate::watch::connections::message::Effect;
-use crate::watch::selection::analysis::Analysis;
-use crate::watch::selection::contrast::FEW;
-use crate::watch::selection::event_kind::EventKind;
-use crate::watch::selection::identifiers::find_values;
+use crate::packets::connections::message::Effect;
 
 /// In a run with at most this many requests that write, each of them probably matters: shrinking has removed
 /// the others.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::watch::connections::bytes::{Bytes, to_signed};
-use crate::watch::connections::sql::{Column, NULL, format_clock, to_literal};
+use crate::packets::connections::bytes::{Bytes, to_signed};
+use crate::packets::connections::sql::{Column, NULL, format_clock, to_literal};
 
 // The types that are not sent as strings.
 const TINY: u8 = 1;

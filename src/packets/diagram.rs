@@ -1,0 +1,60 @@
+//! Divides the rows of a diagram between the calls of a service and its other events.
+
+use rumormill_core::internal::selection::{
+    Analysis, Layout, Role, choose, count_rows, find_candidates, propose,
+};
+use rumormill_core::internal::{DrawRows, Focus, Timeline};
+
+use super::beside_flows;
+use super::flows::Flows;
+use super::flows::steps::Steps;
+use super::transfers::Transfers;
+
+/// Number of rows that the diagram of a service may have, even if the caller offers fewer. Two attempts at a transaction need about 30.
+const SERVICE_ROWS: usize = 60;
+/// Maximum number of rows that the packets of clients add to the diagram of any other system.
+const MAX_CLIENT_ROWS: usize = 6;
+
+/// Analyses the run once. `draw` gets `height` with the further room that calls need.
+pub(super) fn select_with_calls(
+    transfers: &Transfers,
+    timeline: &Timeline,
+    focus: &Focus,
+    height: usize,
+    draw: DrawRows<'_>,
+) {
+    let mut analysis = Analysis::new(timeline, focus);
+    let flows = Flows::new(transfers, &analysis);
+    if flows.is_service {
+        for index in flows.main_requests() {
+            analysis.requests[index].role = analysis.requests[index].role.max(Role::Cited);
+        }
+    }
+    let candidates = find_candidates(&analysis);
+    let proposals = propose(&analysis, &candidates);
+
+    let select = |max_rows: usize| {
+        let max_rows = analysis.count_free_rows(max_rows);
+        let reserved = (analysis.faults.len().min(beside_flows::MAX_FAULTS) + 2).min(max_rows / 3);
+        let call_rows = if flows.is_service { max_rows - reserved } else { MAX_CLIENT_ROWS };
+        let mut steps = Steps::choose(&flows, &analysis, call_rows);
+        let places = steps.to_places();
+
+        let proposals = beside_flows::adapt(&analysis, &proposals, &steps);
+        let mut other_rows = max_rows.saturating_sub(steps.count_rows());
+        if flows.is_service {
+            other_rows += count_rows(&analysis, &places, &proposals.cited);
+        }
+        let chosen = choose(&analysis, &places, &proposals, other_rows);
+
+        let layout = Layout::new(&analysis, &places, &chosen);
+        steps.join_responses(&layout.list_positions());
+        let format = layout.choose_format(&Vec::from_iter(steps.list.iter().map(|step| step.at)));
+        layout.to_selection(&steps.to_rows(format), max_rows)
+    };
+    if flows.is_service {
+        draw(&select, height.max(SERVICE_ROWS));
+    } else {
+        draw(&select, height.saturating_add(Steps::choose(&flows, &analysis, MAX_CLIENT_ROWS).list.len()));
+    }
+}
