@@ -3,6 +3,7 @@
 //! A command that makes many runs checks a flag between two runs. A single long run cannot check the flag. So it gets a thread of its
 //! own, while the calling thread waits for the end of the run or for a signal.
 
+use std::any::Any;
 use std::io::{self, Write};
 use std::panic::resume_unwind;
 use std::sync::Arc;
@@ -172,6 +173,19 @@ impl Interrupt {
         out: &mut dyn Write,
         work: impl FnOnce(LineSender) -> T + Send + 'static,
     ) -> Result<WorkerOutput<T>, Failure> {
+        let WorkerOutput { result, write_result } =
+            self.run_boxed(out, Box::new(|lines| Box::new(work(lines))))?;
+        let result =
+            result.map(|result| *result.downcast().expect("the result has the type that `work` returns"));
+        Ok(WorkerOutput { result, write_result })
+    }
+
+    /// Runs work of any type, so that the thread and its channel are compiled once.
+    fn run_boxed(
+        &self,
+        out: &mut dyn Write,
+        work: Box<dyn FnOnce(LineSender) -> Box<dyn Any + Send> + Send>,
+    ) -> Result<WorkerOutput<Box<dyn Any + Send>>, Failure> {
         let (sender, chunks) = sync_channel::<Vec<u8>>(4);
         // This clone keeps the channel open even if `work` drops its writer early. So `Disconnected` means that `work` has returned.
         let keep_alive = sender.clone();

@@ -14,6 +14,7 @@ use super::reach::FaultGroup;
 use super::subject::Subject;
 use super::tally::Cause;
 use crate::base::hash::IndexMap;
+use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::failure::Failure;
@@ -150,7 +151,7 @@ impl Examiner<'_> {
     /// Saves and shrinks one run of each different failure. After a signal it still saves one of each problem.
     pub(super) fn examine(&self, failed: FailedRuns) -> Examined {
         let mut runs: Vec<FailedRun> = failed.smallest.into_values().collect();
-        runs.sort_by_key(FailedRun::size);
+        runs.cold_sort_by_key(FailedRun::size);
         let mut examined = Examined {
             findings: Vec::new(),
             files: Vec::new(),

@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 
 use super::subject::Subject;
 use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::deployment::REQUESTS;
 use crate::scenario::Scenario;
@@ -31,7 +32,7 @@ impl Shape {
         let object: Map<String, Value> = serde_json::from_str(&request.0).unwrap_or_default();
         let name = object.get("type").and_then(Value::as_str).unwrap_or_default().to_owned();
         let mut fields = Vec::from_iter(object.keys().cloned());
-        fields.sort();
+        fields.cold_sort();
         Shape { name, fields }
     }
 }

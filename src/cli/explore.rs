@@ -19,6 +19,7 @@ use super::sweep::restart_sweep;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::campaign::progress::{ProgressBar, now};
 use crate::campaign::runner::seeds_from;
@@ -150,7 +151,7 @@ impl Args {
             return Err(Failure::usage("--lasting: an outage of 0s has no effect; give a longer time"));
         }
         let mut kinds = self.kinds.clone();
-        kinds.sort();
+        kinds.cold_sort();
         kinds.dedup();
         let nodes = self.nodes.iter().flat_map(NodeSet::iter);
         Ok(Bounds {

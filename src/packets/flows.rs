@@ -42,7 +42,8 @@ pub(super) struct Flows<'a> {
 impl<'a> Flows<'a> {
     pub(super) fn new(kept: &'a Transfers, analysis: &Analysis<'_>) -> Flows<'a> {
         let count = kept.list.partition_point(|(passage, _)| {
-            passage.serial < analysis.end_serial && analysis.focus.until.is_none_or(|until| passage.at <= until)
+            passage.serial < analysis.end_serial
+                && analysis.focus.until.is_none_or(|until| passage.at <= until)
         });
         let transfers = &kept.list[..count];
 

@@ -11,6 +11,7 @@ use super::overview::{draw_faults, draw_time_axis};
 use super::periods::{Period, downtimes, pauses, stale_periods};
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
 use crate::watch::recording::{Message, UpdateKind};
@@ -89,7 +90,7 @@ fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String 
     }
     let (mut path, height) = (String::new(), lanes.height());
     for (row, mut bars) in (0..).zip(bars_by_row) {
-        bars.sort();
+        bars.cold_sort();
         let (top, bottom) = (height * row / row_count, height * (row + 1) / row_count);
         let mut bars = bars.into_iter().peekable();
         while let Some((left, mut right)) = bars.next() {

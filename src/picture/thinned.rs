@@ -9,6 +9,7 @@ use super::RunView;
 use super::periods::{Period, PeriodKind, all_periods};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Recording, Texts};
 
@@ -146,7 +147,7 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
         };
         let mut windows: Vec<Range<Time>> = changes.iter().map(window).collect();
         windows.extend(is_selected.then(|| selected.clone()));
-        windows.sort_by_key(|window| window.start);
+        windows.cold_sort_by_key(|window| window.start);
         let mut merged: Vec<Range<Time>> = Vec::new();
         for window in windows {
             match merged.last_mut().filter(|last| window.start <= last.end) {

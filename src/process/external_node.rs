@@ -64,6 +64,7 @@ impl Interface for ExternalNode {
 
 impl Node for ExternalNode {
     type Workload = ExternalNode;
+    const IS_EXTERNAL: bool = true;
     type Config = SharedRunState;
     type Message = Body;
     type Timer = Timer;

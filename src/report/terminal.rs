@@ -301,8 +301,14 @@ fn split_at_breaks(text: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
 
 /// Joins the parts of a heading or a row, and skips empty ones: "gossip · broadcast · 5 nodes".
 pub(crate) fn join_facts<S: AsRef<str>>(facts: impl IntoIterator<Item = S>) -> String {
-    let facts = facts.into_iter().filter(|fact| !fact.as_ref().is_empty());
-    facts.map(|fact| fact.as_ref().to_owned()).collect::<Vec<_>>().join(" · ")
+    let mut joined = String::new();
+    for fact in facts {
+        if !joined.is_empty() && !fact.as_ref().is_empty() {
+            joined += " · ";
+        }
+        joined += fact.as_ref();
+    }
+    joined
 }
 
 /// Joins the counts that are not zero, each with the words after it: "3 lost · 1 duplicated".

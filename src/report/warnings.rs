@@ -3,6 +3,7 @@
 use rumormill_core::internal::{WarningKind, WarningTopic};
 
 use crate::base::hash::IndexMap;
+use crate::base::sort::ColdSort as _;
 use crate::run::Summary;
 use crate::workload::Verdict;
 
@@ -34,7 +35,7 @@ pub(super) fn group(summary: &Summary) -> Vec<WarningGroup> {
 /// Returns the warnings of a run by kind, the most important first.
 pub(super) fn by_importance(summary: &Summary) -> Vec<WarningGroup> {
     let mut groups = group(summary);
-    groups.sort_by_key(|group| group.kind.topic);
+    groups.cold_sort_by_key(|group| group.kind.topic);
     groups
 }
 

@@ -4,6 +4,7 @@ use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;
 use super::vary::Point;
 use crate::base::hash::IndexSet;
+use crate::base::sort::ColdSort as _;
 use crate::base::text::format_bytes;
 use crate::report::sentence::format_duration;
 use crate::report::terminal::format_number;
@@ -297,7 +298,7 @@ impl Findings<'_> {
                 failing.push(name);
             }
         }
-        passing.sort_by(|a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
+        passing.cold_sort_by(|a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
         // In ascending order of bytes, a setting is worth its bytes only if it is faster than all cheaper settings.
         let (mut pareto_front, mut dominated, mut best_time) = (Vec::new(), Vec::new(), f64::INFINITY);
         for (name, bytes, time) in passing {

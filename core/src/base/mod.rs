@@ -2,6 +2,7 @@
 
 pub mod bit_rate;
 pub mod figure;
+pub mod sort;
 pub mod text;
 pub mod thread_pool;
 pub mod typed;

@@ -3,7 +3,6 @@
 //! So what is delivered does not depend on the number of threads. If no thread can be spawned, the calling thread does the work.
 
 use std::collections::BTreeMap;
-use std::iter::Fuse;
 use std::ops::ControlFlow;
 use std::panic::resume_unwind;
 use std::sync::mpsc::{Receiver, sync_channel};
@@ -23,43 +22,77 @@ const MAX_TASKS_AHEAD: u64 = 4_096;
 /// # Panics
 /// Panics if `run` panics, or if there is no worker.
 pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
-    tasks: I,
+    mut tasks: I,
     workers: &mut [W],
     run: impl Fn(&mut W, I::Item) -> Option<T> + Sync,
     mut deliver: impl FnMut(T) -> ControlFlow<B>,
 ) -> Option<B> {
     let thread_count = workers.len().min(tasks.size_hint().1.unwrap_or(usize::MAX));
-    let progress = Progress { tasks: tasks.fuse(), taken: 0, delivered: 0, is_closed: false };
-    let queue = TaskQueue { progress: Mutex::new(progress), changed: Condvar::new() };
-    if thread_count > 1
-        && let Some(flow) = run_on_threads(&queue, &mut workers[..thread_count], &run, &mut deliver)
-    {
-        return flow.break_value();
+    let mut states = Vec::new();
+    for worker in workers {
+        states.push(Mutex::new(worker));
     }
-    for task in &mut lock(&queue.progress).tasks {
-        if let ControlFlow::Break(value) = deliver(run(&mut workers[0], task)?) {
-            return Some(value);
+
+    let results: Mutex<Vec<Option<Box<T>>>> = Mutex::new(Vec::new());
+    let run_into = &|slot: Slot, worker: usize, task| {
+        let result = run(&mut lock(&states[worker]), task)?;
+        lock(&results)[slot] = Some(Box::new(result));
+        Some(slot)
+    };
+    let mut slots = (0..MAX_TASKS_AHEAD as Slot).cycle();
+    let mut next_task = || {
+        let task = tasks.next()?;
+        let slot = slots.next()?;
+        if lock(&results).len() == slot {
+            lock(&results).push(None);
         }
+        Some(Box::new(move |worker| run_into(slot, worker, task)) as Task<'_>)
+    };
+
+    let mut value = None;
+    run_tasks(&mut next_task, thread_count, &mut |slot| {
+        let result = lock(&results)[slot].take().expect("a task has filled its slot");
+        deliver(*result).map_break(|last| value = Some(last))
+    });
+    value
+}
+
+/// A task, which takes the index of its worker. With tasks in boxes and results in slots, the threads and
+/// their channel are compiled once, instead of about 80 kB for each caller.
+type Task<'a> = Box<dyn FnOnce(usize) -> Option<Slot> + 'a>;
+/// The place of a result in a ring that has room for all undelivered tasks.
+type Slot = usize;
+type NextTask<'s, 'a> = &'s mut (dyn FnMut() -> Option<Task<'a>> + Send);
+type Deliver<'a> = &'a mut dyn FnMut(Slot) -> ControlFlow<()>;
+
+fn run_tasks(next_task: NextTask<'_, '_>, thread_count: usize, deliver: Deliver<'_>) {
+    let progress = Progress { next_task, taken: 0, delivered: 0, is_closed: false };
+    let queue = TaskQueue { progress: Mutex::new(progress), changed: Condvar::new() };
+    if thread_count > 1 && run_on_threads(&queue, thread_count, deliver).is_some() {
+        return;
     }
-    None
+    let mut progress = lock(&queue.progress);
+    while let Some(task) = (progress.next_task)()
+        && let Some(result) = task(0)
+        && deliver(result).is_continue()
+    {}
 }
 
 /// Runs the tasks of `queue` in parallel. Returns `None`, and takes no task, if no thread can be spawned.
-fn run_on_threads<I: Iterator + Send, W: Send, T: Send, B>(
-    queue: &TaskQueue<I>,
-    workers: &mut [W],
-    run: &(impl Fn(&mut W, I::Item) -> Option<T> + Sync),
-    deliver: impl FnMut(T) -> ControlFlow<B>,
-) -> Option<ControlFlow<B>> {
-    let (sender, results) = sync_channel(4 * workers.len());
+fn run_on_threads(
+    queue: &TaskQueue<'_, '_>,
+    thread_count: usize,
+    deliver: Deliver<'_>,
+) -> Option<ControlFlow<()>> {
+    let (sender, results) = sync_channel(4 * thread_count);
     std::thread::scope(|scope| {
         let mut threads = Vec::new();
-        for worker in workers {
+        for worker in 0..thread_count {
             let sender = sender.clone();
             let work = move || {
                 let _guard = CloseOnDrop(queue);
                 while let Some((index, task)) = queue.pop()
-                    && let Some(result) = run(worker, task)
+                    && let Some(result) = task(worker)
                     && sender.send((index, result)).is_ok()
                 {}
             };
@@ -79,11 +112,11 @@ fn run_on_threads<I: Iterator + Send, W: Send, T: Send, B>(
 }
 
 /// Delivers results until the workers have ended or `deliver` breaks. Then it closes the queue and the channel, so no worker stays blocked.
-fn deliver_in_order<I, T, B>(
-    queue: &TaskQueue<I>,
-    results: Receiver<(u64, T)>,
-    mut deliver: impl FnMut(T) -> ControlFlow<B>,
-) -> ControlFlow<B> {
+fn deliver_in_order(
+    queue: &TaskQueue<'_, '_>,
+    results: Receiver<(u64, Slot)>,
+    deliver: Deliver<'_>,
+) -> ControlFlow<()> {
     let _guard = CloseOnDrop(queue);
     let mut waiting = BTreeMap::new();
     let mut delivered = 0;
@@ -99,13 +132,13 @@ fn deliver_in_order<I, T, B>(
     ControlFlow::Continue(())
 }
 
-struct TaskQueue<I> {
-    progress: Mutex<Progress<I>>,
+struct TaskQueue<'s, 'a> {
+    progress: Mutex<Progress<'s, 'a>>,
     changed: Condvar,
 }
 
-struct Progress<I> {
-    tasks: Fuse<I>,
+struct Progress<'s, 'a> {
+    next_task: NextTask<'s, 'a>,
     /// Number of tasks that workers have taken.
     taken: u64,
     /// Number of results that have been delivered.
@@ -113,9 +146,9 @@ struct Progress<I> {
     is_closed: bool,
 }
 
-impl<I: Iterator> TaskQueue<I> {
+impl<'a> TaskQueue<'_, 'a> {
     /// Returns the next task with its index. Blocks while it is [`MAX_TASKS_AHEAD`] ahead of the oldest undelivered one.
-    fn pop(&self) -> Option<(u64, I::Item)> {
+    fn pop(&self) -> Option<(u64, Task<'a>)> {
         let mut progress = lock(&self.progress);
         while !progress.is_closed && progress.taken - progress.delivered >= MAX_TASKS_AHEAD {
             progress = self.changed.wait(progress).unwrap_or_else(PoisonError::into_inner);
@@ -123,16 +156,19 @@ impl<I: Iterator> TaskQueue<I> {
         if progress.is_closed {
             return None;
         }
-        let task = progress.tasks.next()?;
+        let Some(task) = (progress.next_task)() else {
+            progress.is_closed = true;
+            return None;
+        };
         progress.taken += 1;
         Some((progress.taken - 1, task))
     }
 }
 
 /// A guard that closes the queue, also while a thread panics. Workers still finish the tasks that they have taken.
-struct CloseOnDrop<'a, I>(&'a TaskQueue<I>);
+struct CloseOnDrop<'q, 's, 'a>(&'q TaskQueue<'s, 'a>);
 
-impl<I> Drop for CloseOnDrop<'_, I> {
+impl Drop for CloseOnDrop<'_, '_, '_> {
     fn drop(&mut self) {
         lock(&self.0.progress).is_closed = true;
         self.0.changed.notify_all();

@@ -6,30 +6,27 @@
 use std::borrow::Cow;
 use std::mem::discriminant;
 
-use super::summary::{describes_state, resolve_citation};
+use super::Summary;
 use super::warnings::WarningKind;
-use super::{Summary, summarize};
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::ratio::Chance;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
-use crate::sim::{Counters, Digest, Observer};
+use crate::sim::{Digest, Observer};
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::recovery::RecoveryPlan;
 use crate::workload::remarks::Remark;
-use crate::workload::{
-    Citation, Entry, EntryOf, Evidence, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, Verdict,
-    Workload,
-};
+use crate::workload::{Citation, Entry, Evidence, Phase, Problem, ReadOrWrite, Verdict, Workload};
 
+mod erased;
 mod held_events;
 mod rounds;
 mod simulated;
 
+use erased::{CheckedCluster, Outline, PlanShape, PlannedRequest, TypedCluster};
 pub use held_events::HeldEvents;
-use rounds::{CheckError, Rounds};
+use rounds::{CheckError, LostWrites, Rounds};
 pub use simulated::check_simulation;
 
 /// Time that a cluster has to recover in addition to `settle`. Servers have as long to start.
@@ -199,26 +196,36 @@ pub fn check_recovery<W: Workload>(
     if !past.needs_check(scenario) {
         return Recovery::default();
     }
-    let history = cluster.history();
-    // A cluster that has failed its final requests is reported as such, and so is one that did not serve even before its faults.
-    let shows_service = |entry: &&EntryOf<W>| entry.phase == Phase::Final || W::final_request().is_none();
+    let Some(plan) = W::recovery_plan(config, &cluster.history()) else { return Recovery::default() };
+    check_cluster(scenario, past, &mut TypedCluster::<W> { config, plan, cluster })
+}
+
+/// Returns false for a cluster that has failed its final requests, or did not serve even before its faults.
+/// Each is reported as such.
+fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> bool {
+    let shows_service = |entry: &&Outline| entry.phase == Phase::Final || !shape.has_final_request;
     // Servers were ready when the run began, so a request that a fault has met says nothing against them.
     let chances =
         history.iter().map(|entry| if past.has_client_programs { entry.completed } else { entry.invoked });
     let first_chance = chances.min().map(|index| index.at);
-    let had_no_chance = W::final_request().is_none()
+    let had_no_chance = !shape.has_final_request
         && past.faults.iter().any(|fault| first_chance.is_some_and(|at| fault.at <= at));
-    let is_checkable = had_no_chance || history.iter().filter(shows_service).any(has_result);
-    let plan = is_checkable.then(|| W::recovery_plan(config, &history));
-    let Some(plan) = plan.flatten() else { return Recovery::default() };
-    let mut rounds = Rounds::<W>::new(scenario, past, cluster);
-    let setback = follow_plan(&plan, past, scenario, &mut rounds).err();
+    had_no_chance || history.iter().filter(shows_service).any(|entry| entry.has_result)
+}
+
+fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn CheckedCluster) -> Recovery {
+    let shape = cluster.shape();
+    if !is_checkable(shape, past, &cluster.list_outlines()) {
+        return Recovery::default();
+    }
+
+    let mut rounds = Rounds::new(scenario, past, cluster);
+    let setback = follow_plan(shape, past, scenario, &mut rounds).err();
     // Warnings are alike if the check has ended in the same way.
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
     let (mut recovery, mut warning) = (Recovery::default(), rounds.describe_silence());
     // The judges of workloads with a final request expect no write after it.
-    let mut problems =
-        if plan.reads.is_empty() { Vec::new() } else { judge_again::<W>(config, past, cluster) };
+    let mut problems = if shape.read_count == 0 { Vec::new() } else { cluster.judge_again(past) };
     match setback {
         Some(CheckError::Failed(problem, _)) if past.excuses_outage(scenario) => {
             warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
@@ -227,7 +234,7 @@ pub fn check_recovery<W: Workload>(
             let (settle, more) = (format_span(scenario.settle), format_span(RECOVERY_TIME));
             problem.text +=
                 &format!(". Nodes have {settle} and another {more} to recover; --settle extends that");
-            let evidence = resolve_citation::<W>(&cluster.history(), *citation, cluster.now());
+            let evidence = cluster.resolve(*citation);
             problems.push((problem, Some(evidence)));
         }
         Some(CheckError::Stopped) => {
@@ -247,53 +254,36 @@ pub fn check_recovery<W: Workload>(
     recovery
 }
 
-fn follow_plan<W: Workload>(
-    plan: &RecoveryPlan<W::Request, W::Response>,
+fn follow_plan(
+    shape: PlanShape,
     past: &PastFaults,
     scenario: &Scenario,
-    rounds: &mut Rounds<'_, W>,
+    rounds: &mut Rounds<'_>,
 ) -> Result<(), CheckError> {
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
     let may_lose_writes = !past.wipes.is_empty() || past.excuses_outage(scenario);
-    rounds.read(&plan.reads, plan.find_lost_write.filter(|_| !may_lose_writes))?;
-    require_ready(&unready, &rounds.cluster.history())?;
-    if let Some(write) = &plan.write {
-        rounds.write(write)?;
-        rounds.read(plan.read_back.as_slice(), None)?;
+    let reads = Vec::from_iter((0..shape.read_count).map(PlannedRequest::Read));
+    rounds.read(&reads, if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
+    if !unready.is_empty() {
+        require_ready(&unready, &rounds.cluster.list_outlines())?;
+    }
+
+    if shape.has_write {
+        rounds.write()?;
+        if shape.has_read_back {
+            rounds.read(&[PlannedRequest::ReadBack], LostWrites::Ignore)?;
+        }
     }
     Ok(())
 }
 
 /// Fails if a server that is not ready has not served a final request either.
-fn require_ready<Q, A>(unready: &[NodeId], history: &[Entry<Q, A>]) -> Result<(), CheckError> {
+fn require_ready(unready: &[NodeId], history: &[Outline]) -> Result<(), CheckError> {
     let has_served = |node: NodeId| {
-        history.iter().any(|entry| entry.node == node && entry.phase == Phase::Final && has_result(entry))
+        history.iter().any(|entry| entry.node == node && entry.phase == Phase::Final && entry.has_result)
     };
     let dead: Vec<NodeId> = unready.iter().copied().filter(|node| !has_served(*node)).collect();
     let Some(&first) = dead.first() else { return Ok(()) };
     let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&dead));
     Err(CheckError::Failed(Problem::new(ProblemKind::Silent, text), Box::new(Citation::of_silence(first))))
-}
-
-/// Returns whether an operation has succeeded, or was rejected with an error that tells the state.
-fn has_result<Q, A>(entry: &Entry<Q, A>) -> bool {
-    match &entry.outcome {
-        Outcome::Ok(_) => true,
-        Outcome::Fail(Reason::Rejected(error)) => describes_state(error.code),
-        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => false,
-    }
-}
-
-/// Returns the problems that the judge finds in the history together with the requests of the check.
-fn judge_again<W: Workload>(
-    config: &W::Config,
-    past: &PastFaults,
-    cluster: &dyn EndedCluster<W::Request, W::Response>,
-) -> Vec<(Problem, Option<Evidence>)> {
-    let run_context =
-        RunContext { storm_end: past.storm_end, ended: cluster.now(), ..RunContext::new(&past.members) };
-    let (history, witness) = (cluster.history(), W::witness(&past.members));
-    let summary = summarize::<W>(config, &history, &witness, &run_context, Counters::default(), Some(&[]));
-    let problems = summary.problems.iter().filter(|_| summary.verdict == Verdict::Fail);
-    problems.map(|problem| (problem.clone(), summary.evidence_of(problem).cloned())).collect()
 }

@@ -7,6 +7,7 @@ use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKi
 use super::pending::{Alarm, PackedEvent, ScheduledEvent};
 use super::{Envelope, RunOutcome, Sim};
 use crate::base::id::{Members, NodeId};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
 use crate::workload::{Entry, EventCollector, Operation};
@@ -138,7 +139,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Some((due, *envelope, message))
         };
         let mut messages: Vec<_> = self.queue.iter().filter_map(as_message).collect();
-        messages.sort_by_key(|(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
+        messages.cold_sort_by_key(|(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
         messages
     }
 
@@ -151,7 +152,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             (*host == node && timers.is_pending(*timer, *generation)).then_some((due, *timer))
         };
         let mut timers: Vec<_> = self.queue.iter().filter_map(as_pending_timer).collect();
-        timers.sort_by_key(|(due, _)| *due);
+        timers.cold_sort_by_key(|(due, _)| *due);
         timers
     }
 }

@@ -21,6 +21,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the time of the next event of the clients' hosts, or [`Time::MAX`].
     #[inline(always)]
     pub(super) fn next_client_host_event(&self) -> Time {
+        if const { !N::IS_EXTERNAL } {
+            return Time::MAX;
+        }
         N::client_hosts(&self.config).and_then(|hosts| hosts.next_due()).map_or(Time::MAX, |event| event.at)
     }
 
@@ -28,6 +31,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     pub(super) fn next_invocation(&self) -> Time {
         let due = self.clients.next_due();
+        if const { !N::IS_EXTERNAL } {
+            return due;
+        }
         N::client_hosts(&self.config)
             .map_or(due, |hosts| due.max(hosts.requests_wait_until()).max(self.driver_holds_requests_until()))
     }

@@ -59,7 +59,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.
     pub(super) fn receive_request(&mut self, operation: usize) {
-        if self.has_client_hosts() {
+        if const { N::IS_EXTERNAL } && self.has_client_hosts() {
             return self.pass_request_to_client_host(operation);
         }
         let (_, node) = self.endpoints_of(operation);

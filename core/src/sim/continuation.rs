@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::fault::TransitionKind;
+use super::faults::FaultSchedule;
 use super::observer::AttachedObserver;
 use super::pending::ScheduledEvent;
 use super::{Observer, Sim};
@@ -29,18 +30,25 @@ pub fn with_next_observer<'b, N: Node, W>(
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Cancels the faults that have not begun, and allows this many more events. Returns when the last fault ends.
-    pub(crate) fn prepare_continuation(&mut self, event_budget: u64) -> Time {
-        let transitions = &mut self.faults.transitions;
+impl FaultSchedule {
+    /// Cancels the faults that have not begun. Returns when the last of the others ends.
+    fn cancel_future_faults(&mut self) -> Time {
+        let transitions = &mut self.transitions;
         let begins = transitions.iter().filter(|transition| transition.kind == TransitionKind::Begin);
         let cancelled: Vec<usize> = begins.map(|transition| transition.fault).collect();
         transitions.retain(|transition| !cancelled.contains(&transition.fault));
         let last_end = transitions.iter().find(|transition| transition.kind == TransitionKind::End);
-        self.faults.waiting.clear();
+        self.waiting.clear();
+        last_end.map_or(Time::ZERO, |transition| transition.at)
+    }
+}
+
+impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Cancels the faults that have not begun, and allows this many more events. Returns when the last fault ends.
+    pub(crate) fn prepare_continuation(&mut self, event_budget: u64) -> Time {
         self.bounds.max_events = self.counters.events.saturating_add(event_budget);
         self.bounds.event_limit = u64::MAX;
-        last_end.map_or(Time::ZERO, |transition| transition.at).max(self.end())
+        self.faults.cancel_future_faults().max(self.end())
     }
 
     /// Returns the time up to which a run that has ended has processed all events.

@@ -3,13 +3,14 @@
 //! All faults of an instant begin or end first. Only then do nodes restart or resume, and only those that no remaining fault affects.
 
 use super::aimed_faults::{AimedHit, WaitingFault};
-use super::disk::DataLoss;
+use super::disk::{DataLoss, Disks};
 use super::fault::{
     Fault, FaultKind, FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse,
     schedule_transitions,
 };
+use super::handlers::NodeEnvironment;
 use super::host::{NodeState, QueuedInput};
-use super::network::Override;
+use super::network::{Network, Override};
 use super::untouched_faults::{Contact, UntouchedFaults};
 use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
@@ -75,7 +76,51 @@ impl FaultSchedule {
     }
 }
 
+/// What faults change besides the hosts. It has no node type, so its code is compiled once.
+struct Surroundings<'a> {
+    now: Time,
+    faults: &'a mut FaultSchedule,
+    network: &'a mut Network,
+    env: &'a mut NodeEnvironment,
+    disks: &'a mut Disks,
+}
+
+impl Surroundings<'_> {
+    fn begin(&mut self, index: usize, fault: &Fault) {
+        self.faults.untouched.begin(index, &fault.fault);
+        if let FaultKind::Link(change) = &fault.fault {
+            self.network.begin_override(index, Override::new(change, &self.env.members));
+        } else if let FaultKind::Skew(skew) = &fault.fault {
+            self.env.clocks.begin_skew(index, skew, self.env.members.id_count(), self.now);
+        } else if let FaultKind::ClockStep(step) = &fault.fault {
+            self.env.clocks.begin_step(index, step, self.env.members.id_count());
+        } else if let FaultKind::Disk(disks) = &fault.fault {
+            self.disks.begin_fault(index, disks);
+        } else if let FaultKind::Aimed(_) = &fault.fault {
+            self.faults.waiting.push(WaitingFault { index, count: 0, since: self.now });
+        } else if let Some(cut) = fault.cut(&self.env.members) {
+            self.network.begin_cut(index, cut);
+        }
+    }
+
+    fn end(&mut self, index: usize, fault: &Fault) {
+        if matches!(fault.fault, FaultKind::Busy(_)) {
+            cancel_next_pulse(&mut self.faults.transitions, index);
+        }
+        self.faults.waiting.retain(|waiting| waiting.index != index);
+        self.faults.untouched.end(index);
+        self.network.end_fault(index);
+        self.env.clocks.end(index);
+        self.disks.end_fault(index);
+    }
+}
+
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    fn surroundings(&mut self) -> Surroundings<'_> {
+        let Sim { now, faults, network, env, disks, .. } = self;
+        Surroundings { now: *now, faults, network, env, disks }
+    }
+
     /// Begins and ends all faults of this instant. Then starts and resumes the nodes that no other fault affects.
     pub(super) fn apply_fault_transitions(&mut self, now: Time) {
         let mut ended_faults = Vec::new();
@@ -83,7 +128,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             match transition.kind {
                 TransitionKind::Begin => self.begin_fault(transition.fault),
                 TransitionKind::Run => {
-                    self.for_each_affected_host(transition.fault, |sim, id, _| sim.handle_one_input(id))
+                    self.for_each_affected_host(transition.fault, &|sim, id, _| sim.handle_one_input(id))
                 }
                 TransitionKind::Stop => {}
                 TransitionKind::End => {
@@ -96,7 +141,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         }
         for &fault in &ended_faults {
-            self.for_each_affected_host(fault, |sim, id, _| sim.start_or_resume(id));
+            self.for_each_affected_host(fault, &|sim, id, _| sim.start_or_resume(id));
             if const { N::DURABILITY.needs_sync() } {
                 for id in self.disks.take_failed_nodes(fault) {
                     self.restart_after_failed_sync(id);
@@ -114,21 +159,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if !matches!(fault.fault, FaultKind::Join(_)) {
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &stable_hash(&fault.fault));
         }
-        self.faults.untouched.begin(index, &fault.fault);
-        if let FaultKind::Link(change) = &fault.fault {
-            self.network.begin_override(index, Override::new(change, &self.env.members));
-        } else if let FaultKind::Skew(skew) = &fault.fault {
-            self.env.clocks.begin_skew(index, skew, self.env.members.id_count(), self.now);
-        } else if let FaultKind::ClockStep(step) = &fault.fault {
-            self.env.clocks.begin_step(index, step, self.env.members.id_count());
-        } else if let FaultKind::Disk(disks) = &fault.fault {
-            self.disks.begin_fault(index, disks);
-        } else if let FaultKind::Aimed(_) = &fault.fault {
-            self.faults.waiting.push(WaitingFault { index, count: 0, since: self.now });
-        } else if let Some(cut) = fault.cut(&self.env.members) {
-            self.network.begin_cut(index, cut);
-        }
-        self.for_each_affected_host(index, |sim, id, kind| match kind {
+        self.surroundings().begin(index, &fault);
+        self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) => {
                 let deviation = sim.faults.from_deviations.iter().find(|(fault, _)| *fault == index);
                 sim.take_down(id, deviation.map_or(DataLoss::SomeUnsynced, |(_, loss)| *loss));
@@ -155,15 +187,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if !matches!(fault.fault, FaultKind::Join(_)) {
             self.record_rare(TraceEvent::FaultEnds(index, &fault), &());
         }
-        if matches!(fault.fault, FaultKind::Busy(_)) {
-            cancel_next_pulse(&mut self.faults.transitions, index);
-        }
-        self.faults.waiting.retain(|waiting| waiting.index != index);
-        self.faults.untouched.end(index);
-        self.network.end_fault(index);
-        self.env.clocks.end(index);
-        self.disks.end_fault(index);
-        self.for_each_affected_host(index, |sim, id, kind| match kind {
+        self.surroundings().end(index, &fault);
+        self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_)
             | FaultKind::Wipe(_)
             | FaultKind::Kill(_)
@@ -180,7 +205,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         });
     }
 
-    fn for_each_affected_host(&mut self, fault_index: usize, action: impl Fn(&mut Self, NodeId, &FaultKind)) {
+    fn for_each_affected_host(&mut self, fault_index: usize, action: &dyn Fn(&mut Self, NodeId, &FaultKind)) {
         let fault = self.faults.all[fault_index].clone();
         for id in fault.hosts_among(&self.env.members) {
             action(self, id, &fault.fault);
@@ -346,7 +371,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             QueuedInput::Request { operation } => self.receive_request(operation),
             QueuedInput::Timer { timer, generation } => self.fire_timer(id, timer, generation),
             QueuedInput::ServiceResponse(slot) => self.deliver_service_response(slot),
-            QueuedInput::FromClientHost(input) => self.receive_from_client_host(id, input),
+            QueuedInput::FromClientHost(input) => {
+                if const { N::IS_EXTERNAL } {
+                    self.receive_from_client_host(id, input);
+                }
+            }
         }
     }
 }

@@ -97,7 +97,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     pub(super) fn start(&mut self, id: NodeId) {
-        self.report_hosted_packets();
+        if const { N::IS_EXTERNAL } {
+            self.report_hosted_packets();
+        }
         let incarnation = self.hosts[id.index()].incarnation;
         self.record_rare(TraceEvent::Start(id, incarnation), &());
         if self.now > Time::ZERO {
@@ -126,6 +128,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// [`KernelEvent::Kill`] gets the running node added.
     #[inline(always)]
     pub(super) fn notify_kernel(&mut self, id: NodeId, event: KernelEvent<'_, N>) -> bool {
+        if const { !N::IS_EXTERNAL } {
+            return false;
+        }
         let Some(kernel) = N::kernel(&self.config) else { return false };
         self.begin_input(id, Source::Start);
         let host = &mut self.hosts[id.index()];
@@ -211,8 +216,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     }
                 }
                 QueuedEffect::Emit(event) => self.emit_event(id, event),
-                QueuedEffect::Stall(stall) => self.begin_stall(id, stall),
-                QueuedEffect::File(operation) => self.notify_observer(TraceEvent::File(id, operation)),
+                QueuedEffect::Stall(stall) if const { N::IS_EXTERNAL } => self.begin_stall(id, stall),
+                QueuedEffect::File(operation) if const { N::IS_EXTERNAL } => {
+                    self.notify_observer(TraceEvent::File(id, operation))
+                }
+                QueuedEffect::Stall(_) | QueuedEffect::File(_) => {}
                 QueuedEffect::Effect(effect) => {
                     if let Some(effect) = effect.take() {
                         self.apply_effect(id, effect);

@@ -57,6 +57,10 @@ enum InjectionResult {
 }
 
 impl FaultInjector {
+    fn list_missed(&self) -> Vec<usize> {
+        (0..self.deviations.len()).filter(|index| !self.was_injected[*index]).collect()
+    }
+
     /// Returns `None` if there are no deviations.
     pub(super) fn for_deviations(deviations: Vec<Deviation>) -> Option<Box<FaultInjector>> {
         (!deviations.is_empty()).then(|| Box::new(FaultInjector::new(deviations, Time::ZERO..Time::ZERO)))
@@ -173,8 +177,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the indices of the deviations that were not injected, because their message or input did not occur.
     pub fn missed_deviations(&self) -> Vec<usize> {
-        let Some(injector) = &self.fault_injector else { return Vec::new() };
-        (0..injector.deviations.len()).filter(|index| !injector.was_injected[*index]).collect()
+        self.fault_injector.as_deref().map_or_else(Vec::new, FaultInjector::list_missed)
     }
 
     crate::former_name!(missed => missed_deviations(self: &Self) -> Vec<usize>);

@@ -388,7 +388,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.advance_to(next);
         if next == transition {
             self.apply_fault_transitions(next);
-        } else if self.has_client_hosts() && next == client_host_event {
+        } else if const { N::IS_EXTERNAL } && self.has_client_hosts() && next == client_host_event {
             self.run_client_host_event();
         } else if let Some(operation) = self.clients.take_due(&self.env.members, next) {
             self.invoke(operation);
@@ -433,7 +433,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 let operation = operation as usize;
                 if self.clients.expire(operation, self.now) {
                     self.record_operation(TraceEvent::TimedOut, operation);
-                    if self.has_client_hosts() {
+                    if const { N::IS_EXTERNAL } && self.has_client_hosts() {
                         self.report_timeout_to_client_host(operation);
                     }
                     self.dispatch_next_client_op();

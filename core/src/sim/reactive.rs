@@ -6,6 +6,8 @@
 use super::Sim;
 use super::fault::TransitionKind::{Begin, End};
 use super::fault::{Fault, FaultTransition, insert_transition};
+use super::faults::FaultSchedule;
+use super::network::Network;
 use super::observer::AttachedObserver;
 use crate::base::thread_pool::lock;
 use crate::base::time::Time;
@@ -33,9 +35,12 @@ pub struct ListedFaults {
 
 /// Returns the first `planned_count` faults of a run and those of its reactor. Deviations and aimed faults add others.
 pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> ListedFaults {
-    let schedule = &sim.faults;
+    list_scheduled(&sim.faults, &sim.network, planned_count)
+}
+
+fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: usize) -> ListedFaults {
     let indices = || (0..planned_count).chain(schedule.from_reactor.iter().copied());
-    let mut untouched = super::untouched_faults::untouched_faults(sim);
+    let mut untouched = super::untouched_faults::untouched_faults(schedule, network);
     if !schedule.from_reactor.is_empty() {
         let is_untouched = |(_, index): &(usize, usize)| untouched.binary_search(index).is_ok();
         untouched = indices().enumerate().filter(is_untouched).map(|(position, _)| position).collect();
@@ -75,7 +80,7 @@ impl AttachedObserver<'_> {
         }
     }
 
-    fn react(&mut self, at: Time, schedule: &mut super::faults::FaultSchedule) {
+    fn react(&mut self, at: Time, schedule: &mut FaultSchedule) {
         if let Some(driver) = &self.driver {
             if let Some(fault) = lock(driver).act(at) {
                 schedule.add_reaction(fault);
@@ -111,7 +116,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 }
 
-impl super::faults::FaultSchedule {
+impl FaultSchedule {
     /// Appends a fault of the reactor. Returns its index.
     fn add_reaction(&mut self, fault: Fault) -> usize {
         let (begin, end) = fault.period(self.storm_end);

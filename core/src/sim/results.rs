@@ -83,8 +83,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some((node, _)) = self.active_handler {
             return vec![node];
         }
-        let nodes = self.env.members.iter().filter(|node| self.hosts[node.index()].had_input_at(self.now));
-        nodes.take(MAX_NODES).collect()
+        let is_active: &dyn Fn(&NodeId) -> bool = &|node| self.hosts[node.index()].had_input_at(self.now);
+        self.env.members.iter().filter(is_active).take(MAX_NODES).collect()
     }
 
     crate::former_name!(handling => running_handler(self: &Self) -> Option<(NodeId, &'static str)>);

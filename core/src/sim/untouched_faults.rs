@@ -2,11 +2,10 @@
 //!
 //! A fault is watched only until it touches something, so the check is usually that of an empty list.
 
-use super::Sim;
 use super::fault::FaultKind;
 use super::faults::FaultSchedule;
+use super::network::Network;
 use crate::base::id::NodeId;
-use crate::node::Node;
 
 /// Something that happens at a node, and that a fault can affect.
 #[derive(Clone, Copy, Debug)]
@@ -60,9 +59,9 @@ impl FaultSchedule {
 }
 
 /// Returns the indices of the faults that have touched nothing, ascending, for [`Summary::untouched`](crate::run::Summary::untouched).
-pub(super) fn untouched_faults<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<usize> {
-    let UntouchedFaults { active, ended } = &sim.faults.untouched;
-    let mut indices = super::network::unused_link_faults(&sim.network, &sim.faults.all);
+pub(super) fn untouched_faults(schedule: &FaultSchedule, network: &Network) -> Vec<usize> {
+    let UntouchedFaults { active, ended } = &schedule.untouched;
+    let mut indices = super::network::unused_link_faults(network, &schedule.all);
     indices.extend(active.iter().chain(ended));
     indices.sort_unstable();
     indices

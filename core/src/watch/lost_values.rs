@@ -5,6 +5,7 @@
 
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
+use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -98,7 +99,7 @@ impl<'a> LostValueTraces<'a> {
     ///
     /// Values missing from the most nodes come first. Explanations that repeat an earlier reason come last.
     pub fn explain_losses(mut self, faults: &[Fault]) -> Vec<String> {
-        self.histories.sort_by_key(|history| std::cmp::Reverse(history.lacking_nodes().count()));
+        self.histories.cold_sort_by_key(|history| std::cmp::Reverse(history.lacking_nodes().count()));
         let (mut seen_reasons, mut distinct, mut repeats) = (Vec::new(), Vec::new(), Vec::new());
         for history in &self.histories {
             let reason = history.last_drops().last().map(|dropped| dropped.explain(faults));
@@ -153,7 +154,7 @@ impl ValueHistory<'_> {
     fn last_drops(&self) -> Vec<DroppedMessage> {
         let mut drops: Vec<_> =
             self.unreached_nodes().filter_map(|node| self.state(node).last_drop).collect();
-        drops.sort_by_key(|dropped| (dropped.time, dropped.envelope.dst));
+        drops.cold_sort_by_key(|dropped| (dropped.time, dropped.envelope.dst));
         drops
     }
 

@@ -220,7 +220,9 @@ impl<N: Node> Driver<N> {
     /// Drops the pending stores, for a host without a disk. This saves a copy of the state for each input.
     pub(super) fn skip_stores(&mut self) {
         self.needs_store = false;
-        self.actions.retain(|action| !matches!(action, Action::Store(_)));
+        if const { N::DURABILITY.needs_sync() } {
+            self.actions.retain(|action| !matches!(action, Action::Store(_)));
+        }
     }
 
     /// Removes and returns the node's [notes](crate::node::Context::note).
@@ -253,6 +255,9 @@ impl<N: Node> Driver<N> {
     fn queue_actions(&mut self, outbox: Outbox<N>, time: HandlerTime) {
         // A node without durable state need not implement `durable`.
         self.needs_store = !N::DURABILITY.needs_sync() && size_of::<N::Durable>() > 0;
+        if const { !N::DURABILITY.needs_sync() } {
+            return self.queue_effects(outbox, time);
+        }
 
         let mut rest = Some(Box::new(outbox));
         while let Some(mut part) = rest {
@@ -263,23 +268,26 @@ impl<N: Node> Driver<N> {
                 self.sync_timers.extend(sync.timer.map(|timer| (time.now, timer)));
                 synced = Some(sync.state);
             }
-
-            for effect in part.effects() {
-                match effect {
-                    Effect::Send(to, message) => self.actions.push_back(Action::Send(to, message)),
-                    Effect::Reply(call, response) => {
-                        self.actions.push_back(Action::Reply(call.number(), Ok(response)))
-                    }
-                    Effect::Reject(call, error) => {
-                        self.actions.push_back(Action::Reply(call.number(), Err(error)))
-                    }
-                    Effect::Ask(service, id, ask) => self.actions.push_back(Action::Ask(service, id, ask)),
-                    Effect::Emit(event) => self.actions.push_back(Action::Emit(event)),
-                    Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time),
-                    Effect::CancelTimer(timer) => self.timers.cancel(timer),
-                }
-            }
+            self.queue_effects(*part, time);
             self.actions.extend(synced.map(Action::Store));
+        }
+    }
+
+    fn queue_effects(&mut self, outbox: Outbox<N>, time: HandlerTime) {
+        for effect in outbox.effects() {
+            match effect {
+                Effect::Send(to, message) => self.actions.push_back(Action::Send(to, message)),
+                Effect::Reply(call, response) => {
+                    self.actions.push_back(Action::Reply(call.number(), Ok(response)))
+                }
+                Effect::Reject(call, error) => {
+                    self.actions.push_back(Action::Reply(call.number(), Err(error)))
+                }
+                Effect::Ask(service, id, ask) => self.actions.push_back(Action::Ask(service, id, ask)),
+                Effect::Emit(event) => self.actions.push_back(Action::Emit(event)),
+                Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time),
+                Effect::CancelTimer(timer) => self.timers.cancel(timer),
+            }
         }
     }
 }

@@ -193,6 +193,11 @@ pub trait Node: Sized + 'static {
     #[doc(hidden)]
     fn review_settings(_config: &Self::Config, _review: &mut SettingsReview) {}
 
+    /// Whether the node stands for an external program. The simulator's code for kernels, stalls and the hosts
+    /// of clients is compiled only for such nodes.
+    #[doc(hidden)]
+    const IS_EXTERNAL: bool = false;
+
     /// Returns whether a timer only wakes the node to check its own deadlines. Such timers are left out of traces and digests.
     #[doc(hidden)]
     fn is_tick(_: &Self::Timer) -> bool {

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::sim::{PacketHost, TraceEvent};
 use crate::workload::ReadOrWrite;
@@ -85,7 +86,7 @@ impl ClientWork {
             return None;
         }
         let mut writes = self.with_work.clone();
-        writes.sort_by_key(|write| write.lead);
+        writes.cold_sort_by_key(|write| write.lead);
         let WriteWithWork { lead, latency } = writes[writes.len().checked_sub(1)? / 2];
         let spare = Span::from_nanos(timeout.as_nanos().saturating_sub(latency.as_nanos()));
         let lasts = Span::from_nanos(spare.as_nanos() / 100 * PAUSE_PERCENT).min(MAX_PAUSE);

@@ -8,6 +8,7 @@ use super::Plan;
 use super::kinds::to_class;
 use super::rotation::{Strategy, Turn};
 use crate::base::rng::{Key, Stream};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
@@ -140,7 +141,7 @@ impl Swarm<'_> {
             extra_settle = load_end.since(self.to_time(75));
             faults.push(last);
         }
-        faults.sort_by_key(|fault| fault.at);
+        faults.cold_sort_by_key(|fault| fault.at);
         DrawnFaults { faults, load_end, extra_settle }
     }
 

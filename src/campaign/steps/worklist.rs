@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use super::trail::Step;
 use super::trials::Trial;
 use crate::base::rng::Stream;
+use crate::base::sort::ColdSort as _;
 
 /// The number of times that a task is repeated for a trial whose step does not occur.
 const MAX_ATTEMPTS: u32 = 3;
@@ -57,7 +58,7 @@ impl Worklist {
     pub(super) fn add_sample(&mut self, steps: Vec<Step>) -> Option<Vec<Step>> {
         self.samples_left = self.samples_left.checked_sub(1)?;
         self.samples.push(steps);
-        self.samples.sort_by_key(Vec::len);
+        self.samples.cold_sort_by_key(Vec::len);
         (self.samples_left == 0).then(|| self.samples.swap_remove(self.samples.len() / 2))
     }
 

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use crate::base::hash::hash_of;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::Span;
 use crate::campaign::findings::save::{self, format_with_program, sanitize_file_name};
 use crate::campaign::subject::Subject;
@@ -173,7 +174,7 @@ type Steps = (Vec<String>, String);
 /// Returns `steps` in ascending order, with `initial` among them.
 fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, mut steps: Vec<T>) -> Steps {
     steps.push(initial);
-    steps.sort_by(|a, b| a.partial_cmp(b).expect("JSON has no NaN"));
+    steps.cold_sort_by(|a, b| a.partial_cmp(b).expect("JSON has no NaN"));
     steps.dedup();
     (steps.iter().map(T::to_string).collect(), initial.to_string())
 }

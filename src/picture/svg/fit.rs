@@ -6,6 +6,7 @@
 use std::fmt::Write as _;
 
 use super::{Anchor, Label, PercentOfWidth, SvgElement, WIDTH, class_attribute, escaped};
+use crate::base::sort::ColdSort as _;
 
 /// Vertical shifts in pixels, tried in this order for the label of a dot (CSS class "name").
 const NAME_SHIFTS: [i32; 5] = [0, 26, -13, 39, 52];
@@ -111,7 +112,7 @@ fn place_labels(
     [width, height]: [u32; 2],
 ) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
-    order.sort_by_key(|index| priority(&labels[*index].0.class));
+    order.cold_sort_by_key(|index| priority(&labels[*index].0.class));
     let (mut offsets, mut occupied): (Vec<LabelOffset>, Vec<Rect>) = (vec![None; labels.len()], Vec::new());
     for index in order {
         let (label, rect) = labels[index];

@@ -11,6 +11,7 @@ use super::Servers;
 use super::survivors::MAX_WAIT_BESIDE_FROZEN;
 use crate::base::id::NodeId;
 use crate::base::rounded::format_span;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
 use crate::deployment::templates::{RequestId, find_generated_id};
@@ -258,7 +259,7 @@ impl Prober<'_> {
 
     /// Fails with the worst doubt, or records a warning for each.
     fn report(&mut self, mut doubts: Vec<Doubt>) -> Result<(), CheckError> {
-        doubts.sort_by_key(|doubt| std::cmp::Reverse(doubt.severity));
+        doubts.cold_sort_by_key(|doubt| std::cmp::Reverse(doubt.severity));
         for Doubt { severity, text, identity, cited, nodes } in doubts {
             let problem = match severity {
                 Severity::Failure if !self.is_excused => Problem::new(ProblemKind::Silent, text),

@@ -25,6 +25,7 @@ use super::storm::MessageStormLimit;
 use super::verdict::Findings;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Reseed;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::process::erased_workload::{EngineEvidence, Grace, with_stories};
@@ -464,7 +465,7 @@ impl Simulated {
         let with_disk = self.list_outages_with_disk(sim);
         let mut wipes = sim.wipes().to_vec();
         wipes.extend(sim.crashes().iter().filter(|crash| !with_disk.contains(crash)));
-        wipes.sort_by_key(|(node, time)| (*time, *node));
+        wipes.cold_sort_by_key(|(node, time)| (*time, *node));
         wipes
     }
 }

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
+use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
@@ -119,7 +120,7 @@ fn count_recoveries(reach: &Reach) -> String {
 fn list_rows(result: &HuntResult) -> Vec<Row> {
     let reach = &result.reached;
     let mut faults = Vec::from_iter(&reach.faults);
-    faults.sort_by_key(|(_, count)| Reverse(**count));
+    faults.cold_sort_by_key(|(_, count)| Reverse(**count));
     let faults: Vec<String> = faults
         .iter()
         .map(|(group, count)| format!("{count} {}", group.names()[usize::from(**count != 1)]))

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::pass::Pass;
 use super::{describe_cost, describe_subject, format_figure};
+use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::campaign::tally::SeedResults;
 use crate::report::network;
@@ -51,7 +52,7 @@ impl SeedResults {
             let effect = NETWORK_EFFECTS.iter().find(|(name, _)| name == figure && count > 0);
             counts.extend(effect.map(|(_, name)| (*name, count)));
         }
-        counts.sort_by_key(|(_, count)| Reverse(*count));
+        counts.cold_sort_by_key(|(_, count)| Reverse(*count));
         let mut facts = Vec::new();
         for kinds in counts.chunk_by(|a, b| a.1 == b.1) {
             let names = kinds.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");

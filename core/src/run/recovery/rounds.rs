@@ -3,26 +3,23 @@
 //! One node that serves is enough, since followers may refuse or ignore requests. But if two nodes answer a request, followers evidently
 //! do answer. Then a node that served before, and now gives no answer at all, is dead.
 
-use super::{EndedCluster, PastFaults, RECOVERY_TIME, has_result};
+use super::erased::{Attempt, CheckedCluster, PlannedRequest};
+use super::{PastFaults, RECOVERY_TIME};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
-use crate::watch::descriptions::describe_payload;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::recovery::LossFinder;
-use crate::workload::{
-    Citation, Entry, EntryOf, HistoryIndex, Outcome, Problem, ReadOrWrite, Reason, Workload,
-};
+use crate::workload::{Citation, HistoryIndex, Outcome, Problem, ReadOrWrite, Reason};
 
 /// Pause after the first round without success. It doubles with each further one.
 const FIRST_PAUSE: Span = Span::from_millis(100);
 /// Maximum pause between two rounds.
 const MAX_PAUSE: Span = Span::from_secs(5);
 /// Maximum length of a request or an error in the text of a problem, in characters.
-const MAX_QUOTED_CHARS: usize = 80;
+pub(super) const MAX_QUOTED_CHARS: usize = 80;
 
 /// Why the check ends without success.
 pub(super) enum CheckError {
@@ -31,9 +28,16 @@ pub(super) enum CheckError {
     Stopped,
 }
 
+/// What it means if reads lack an acknowledged write.
+#[derive(Clone, Copy)]
+pub(super) enum LostWrites {
+    Fail,
+    Ignore,
+}
+
 /// The state of the check across its rounds.
-pub(super) struct Rounds<'a, W: Workload> {
-    pub(super) cluster: &'a mut dyn EndedCluster<W::Request, W::Response>,
+pub(super) struct Rounds<'a> {
+    pub(super) cluster: &'a mut dyn CheckedCluster,
     nodes: Vec<NodeId>,
     base_timeout: Span,
     /// The time from which a round without progress is the last one.
@@ -49,17 +53,18 @@ pub(super) struct Rounds<'a, W: Workload> {
     has_read: bool,
 }
 
-impl<'a, W: Workload> Rounds<'a, W> {
+impl<'a> Rounds<'a> {
     pub(super) fn new(
         scenario: &Scenario,
         past: &PastFaults,
-        cluster: &'a mut dyn EndedCluster<W::Request, W::Response>,
-    ) -> Rounds<'a, W> {
-        let (nodes, history) = (past.survivors(), cluster.history());
-        let successes = || history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+        cluster: &'a mut dyn CheckedCluster,
+    ) -> Rounds<'a> {
+        let (nodes, history) = (past.survivors(), cluster.list_outlines());
+        let successes = || history.iter().filter(|entry| entry.is_ok);
         let mut silent: IndexMap<_, _> = successes().map(|entry| (entry.node, entry.invoked)).collect();
         silent.retain(|node, _| nodes.binary_search(node).is_ok());
-        let last_write = successes().rfind(|entry| !W::is_read(&entry.request)).map(|entry| entry.invoked);
+        let last_write =
+            successes().rfind(|entry| entry.effect == ReadOrWrite::Changes).map(|entry| entry.invoked);
         let last_server = successes().map(|entry| entry.node).rfind(|node| silent.contains_key(node));
         Rounds {
             cluster,
@@ -75,13 +80,13 @@ impl<'a, W: Workload> Rounds<'a, W> {
         }
     }
 
-    /// Sends each request to every node, and repeats it until a node has served it and `find_loss` finds nothing.
+    /// Sends each request to every node, and repeats it until a node has served it and, unless they are ignored, no write is lost.
     pub(super) fn read(
         &mut self,
-        requests: &[W::Request],
-        find_loss: Option<LossFinder<W::Request, W::Response>>,
+        requests: &[PlannedRequest],
+        lost_writes: LostWrites,
     ) -> Result<(), CheckError> {
-        let Some(first_request) = requests.first().filter(|_| !self.nodes.is_empty()) else { return Ok(()) };
+        let Some(&first_request) = requests.first().filter(|_| !self.nodes.is_empty()) else { return Ok(()) };
         self.begin_step();
         self.has_read = true;
         let mut served_count = 0;
@@ -89,10 +94,10 @@ impl<'a, W: Workload> Rounds<'a, W> {
         loop {
             let (mut nodes, mut failure, served_before) = (self.nodes.clone(), None, served_count);
             let is_repeated = served_count == requests.len();
-            for request in if is_repeated { requests } else { &requests[served_count..] } {
+            for &request in if is_repeated { requests } else { &requests[served_count..] } {
                 let entries = self.ask(request, &nodes)?;
                 do_followers_answer |= entries.iter().filter(|entry| has_answer(entry)).count() > 1;
-                if !entries.iter().any(is_served::<W>) {
+                if !entries.iter().any(|entry| entry.is_served) {
                     failure = (!is_repeated).then(|| self.describe_outage(ProblemKind::Silent, &entries));
                     break;
                 }
@@ -103,7 +108,10 @@ impl<'a, W: Workload> Rounds<'a, W> {
             }
             let failure = failure
                 .or_else(|| self.find_dead_node(first_request).filter(|_| do_followers_answer))
-                .or_else(|| find_loss.and_then(|find_loss| find_loss(&self.cluster.history())));
+                .or_else(|| match lost_writes {
+                    LostWrites::Fail => self.cluster.find_lost_write(),
+                    LostWrites::Ignore => None,
+                });
             match failure {
                 None => return Ok(()),
                 Some(_) if served_count > served_before => {}
@@ -113,7 +121,7 @@ impl<'a, W: Workload> Rounds<'a, W> {
     }
 
     /// Sends a write to the node that served last, and then to one node after the other, until one acknowledges it.
-    pub(super) fn write(&mut self, to_request: &dyn Fn(i64) -> W::Request) -> Result<(), CheckError> {
+    pub(super) fn write(&mut self) -> Result<(), CheckError> {
         self.begin_step();
         let others = self.nodes.iter().copied().filter(|node| Some(*node) != self.last_server);
         let (nodes, mut attempts): (Vec<NodeId>, _) =
@@ -121,8 +129,8 @@ impl<'a, W: Workload> Rounds<'a, W> {
         while !nodes.is_empty() {
             let mut entries = Vec::new();
             for (node, attempt) in nodes.iter().zip(&mut attempts) {
-                entries.extend(self.ask(&to_request(attempt), &[*node])?);
-                if entries.last().is_some_and(is_served::<W>) {
+                entries.extend(self.ask(PlannedRequest::Write { attempt }, &[*node])?);
+                if entries.last().is_some_and(|entry| entry.is_served) {
                     return Ok(());
                 }
             }
@@ -164,7 +172,7 @@ impl<'a, W: Workload> Rounds<'a, W> {
         Span::from_nanos(span.as_nanos().saturating_mul(1 << self.futile_count.min(16)))
     }
 
-    fn ask(&mut self, request: &W::Request, nodes: &[NodeId]) -> Result<Vec<EntryOf<W>>, CheckError> {
+    fn ask(&mut self, request: PlannedRequest, nodes: &[NodeId]) -> Result<Vec<Attempt>, CheckError> {
         let start = self.round_start.max(self.cluster.now());
         // Requests that have failed together are spread out, in case they have obstructed each other.
         let spread =
@@ -176,18 +184,17 @@ impl<'a, W: Workload> Rounds<'a, W> {
             .collect();
         // A correct node may need longer than the timeout of the load for every request.
         let timeout = self.doubled(self.base_timeout).min(self.deadline.since(start)).max(self.base_timeout);
-        let effect = if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
-        let entries = self.cluster.ask(request, effect, &targets, timeout).ok_or(CheckError::Stopped)?;
+        let entries = self.cluster.ask(request, &targets, timeout).ok_or(CheckError::Stopped)?;
         for entry in entries.iter().filter(|entry| has_answer(entry)) {
             self.silent.swap_remove(&entry.node);
         }
         self.last_server =
-            entries.iter().find(|entry| is_served::<W>(entry)).map(|entry| entry.node).or(self.last_server);
+            entries.iter().find(|entry| entry.is_served).map(|entry| entry.node).or(self.last_server);
         Ok(entries)
     }
 
     /// Describes the operations of a round, of which none was served.
-    fn describe_outage(&self, kind: ProblemKind, entries: &[EntryOf<W>]) -> (Problem, Citation) {
+    fn describe_outage(&self, kind: ProblemKind, entries: &[Attempt]) -> (Problem, Citation) {
         let last = entries.iter().find(|entry| Some(entry.node) == self.last_server).unwrap_or(&entries[0]);
         let outcome = match &last.outcome {
             Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
@@ -195,12 +202,12 @@ impl<'a, W: Workload> Rounds<'a, W> {
                 let text = if text.is_empty() { text } else { format!(" ({text})") };
                 format!("answered with error {}{text}", error.code.number())
             }
-            Outcome::Ok(_) => "sent a response of the wrong type".to_owned(),
+            Outcome::Ok(()) => "sent a response of the wrong type".to_owned(),
             Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => "gave no answer".to_owned(),
         };
         let text = format!(
             "after the faults, no node served `{}` in {}: at {}, {} still {outcome}",
-            describe_request::<W>(&last.request),
+            self.cluster.describe(last.request),
             format_count(u64::from(self.futile_count) + 1, "round"),
             format_time(last.invoked.at),
             last.node
@@ -209,38 +216,24 @@ impl<'a, W: Workload> Rounds<'a, W> {
         (Problem::new(kind, text), Citation::of(last.invoked).with_all(self.last_write).with_nodes(nodes))
     }
 
-    fn find_dead_node(&self, request: &W::Request) -> Option<(Problem, Citation)> {
+    fn find_dead_node(&self, request: PlannedRequest) -> Option<(Problem, Citation)> {
         let (node, last_success) = self.silent.iter().min()?;
-        let request = describe_request::<W>(request);
+        let request = self.cluster.describe(request);
         let text = format!("after the faults, {node} did not answer `{request}`, although other nodes did");
         let citation = Citation::of_silence(*node).with(*last_success).with_all(self.last_write);
         Some((Problem::new(ProblemKind::Silent, text), citation))
     }
 }
 
-fn describe_request<W: Workload>(request: &W::Request) -> String {
-    let text = W::describe_request(request).unwrap_or_else(|| describe_payload(request, MAX_QUOTED_CHARS));
-    printable(&truncate_chars(&text, MAX_QUOTED_CHARS))
-}
-
-fn is_served<W: Workload>(entry: &EntryOf<W>) -> bool {
-    match &entry.outcome {
-        Outcome::Ok(response) => W::answers(&entry.request, response),
-        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => {
-            W::is_read(&entry.request) && has_result(entry)
-        }
-    }
-}
-
 /// Returns whether a node has served or refused a request. An error that leaves the outcome unknown may come from a client alone.
-fn has_answer<Q, A>(entry: &Entry<Q, A>) -> bool {
+fn has_answer(entry: &Attempt) -> bool {
     match &entry.outcome {
-        Outcome::Ok(_) => true,
+        Outcome::Ok(()) => true,
         Outcome::Fail(Reason::Rejected(error)) => error.code.is_definite(),
         Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => false,
     }
 }
 
-fn has_timed_out<Q, A>(entry: &Entry<Q, A>) -> bool {
+fn has_timed_out(entry: &Attempt) -> bool {
     matches!(entry.outcome, Outcome::Fail(Reason::TimedOut) | Outcome::Info(Reason::TimedOut))
 }

@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use crate::base::id::{NodeId, NodeSet};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::node::wire::Payload;
 use crate::sim::TraceEvent;
@@ -103,13 +104,13 @@ impl Activity {
                 }
             }
         }
-        scored.sort_by_key(|(score, moment)| (Reverse(*score), moment.at));
+        scored.cold_sort_by_key(|(score, moment)| (Reverse(*score), moment.at));
         scored.into_iter().map(|(_, moment)| moment).collect()
     }
 
     fn list_steps(&self, node: NodeId) -> Vec<Step> {
         let mut steps: Vec<Step> = self.0.iter().copied().filter(|step| step.node == node).collect();
-        steps.sort_by_key(|step| step.at);
+        steps.cold_sort_by_key(|step| step.at);
         steps
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::clues::Clues;
 use super::episode::{Episode, Extent};
 use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{AimedFault, Fault, FaultKind};
@@ -152,7 +153,7 @@ fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
 fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scenario> {
     let operations = scenario.operations.as_deref()?;
     let mut by_time = Vec::from_iter(0..operations.len());
-    by_time.sort_by_key(|index| operations[*index].at);
+    by_time.cold_sort_by_key(|index| operations[*index].at);
     let mut kept = BTreeSet::from_iter(clues.operations.iter().copied());
     let edges =
         Vec::from_iter(scenario.faults.iter().flat_map(|fault| [Some(fault.at), end_of(fault)]).flatten());

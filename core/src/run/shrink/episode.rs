@@ -10,6 +10,7 @@ use super::clues::Clues;
 use super::lists::targets_mut;
 use super::times::{cut_at, end_of, load_start, map_times, round_up, set_storm_end};
 use crate::base::id::{NodeId, NodeSet};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::{Fault, FaultKind};
@@ -149,7 +150,7 @@ fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
 fn list_sent_before(scenario: &Scenario, time: Time) -> Vec<usize> {
     let operations = scenario.operations.as_deref().unwrap_or_default();
     let mut indices = Vec::from_iter((0..operations.len()).filter(|index| operations[*index].at < time));
-    indices.sort_by_key(|index| std::cmp::Reverse(operations[*index].at));
+    indices.cold_sort_by_key(|index| std::cmp::Reverse(operations[*index].at));
     indices
 }
 
@@ -177,7 +178,7 @@ fn select_faults(
     let (mut selected, mut later): (Vec<&Fault>, Vec<&Fault>) =
         scenario.faults.iter().partition(is_concurrent);
     later.retain(|fault| fault.at > suspect_at);
-    later.sort_by_key(|fault| fault.at);
+    later.cold_sort_by_key(|fault| fault.at);
 
     if selected.iter().all(|fault| fault.at <= suspect_at) && !later.is_empty() {
         selected.push(later.remove(0));

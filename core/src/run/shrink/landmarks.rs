@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::times::{cut_at, load_start, storm_end};
 use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::FileOperation;
@@ -41,7 +42,7 @@ impl Landmarks {
         skipped: usize,
     ) -> Option<Scenario> {
         let mut kept = scenario.faults.clone();
-        kept.sort_by_key(|fault| fault.at);
+        kept.cold_sort_by_key(|fault| fault.at);
         let moved = kept.split_off(kept.len().checked_sub(count)?);
         let start = moved.first()?.at;
         let mut earlier =

@@ -214,6 +214,15 @@ fn parse_float(text: &str) -> Option<f64> {
     text.parse().ok().filter(|number: &f64| number.is_finite() && text.contains(['.', 'e', 'E']))
 }
 
+/// Attributes an error to the field of an object, and notes if its value is null.
+fn in_field(error: ScenarioError, key: &dyn fmt::Display, item: &Item) -> ScenarioError {
+    let mut error = error.in_child(key, item);
+    if item.is_null() {
+        *error.cause = Cause::RefusedNull;
+    }
+    error
+}
+
 /// Attributes an error to `child` and adds `key` to its path.
 fn in_child<T>(result: ReadResult<T>, key: &dyn fmt::Display, child: &Item) -> ReadResult<T> {
     result.map_err(|error| error.in_child(key, child))
@@ -251,10 +260,8 @@ impl<'de> de::MapAccess<'de> for ObjectAccess<'_> {
         let (key, item) = &self.fields[self.next];
         self.next += 1;
         match seed.deserialize(item) {
-            Err(error) if item.is_null() => {
-                Err(ScenarioError { cause: Box::new(Cause::RefusedNull), ..error.in_child(key, item) })
-            }
-            result => in_child(result, key, item),
+            Ok(value) => Ok(value),
+            Err(error) => Err(in_field(error, key, item)),
         }
     }
 }

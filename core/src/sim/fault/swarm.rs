@@ -8,6 +8,7 @@ use super::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::base::hash::IndexSet;
 use crate::base::id::Members;
 use crate::base::rng::{Key, Stream};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::sim::network::Profile;
 use crate::sim::reactive::rules::Effect;
@@ -103,7 +104,7 @@ impl Nemesis {
                 members,
                 stream,
             ));
-            faults.sort_by_key(|fault| fault.at);
+            faults.cold_sort_by_key(|fault| fault.at);
         }
         faults
     }
@@ -130,7 +131,7 @@ impl Nemesis {
                 faults.extend(self.draw_series(kind, fault_window, members, kind_stream));
             }
         }
-        faults.sort_by_key(|fault| fault.at);
+        faults.cold_sort_by_key(|fault| fault.at);
         faults
     }
 

@@ -12,6 +12,7 @@ use super::texts::{Text, Texts};
 use super::timeline::{Entry, Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 
 /// A stream needs this many events before a number in it can count as always changing.
@@ -85,7 +86,7 @@ pub(super) fn find_series(
             |position| (restarts.partition_point(|restart| *restart < position), request_behind(position));
         split_stream(entries, texts, positions, triggers, novelties, &phase, &mut all);
     }
-    all.sort_by_key(|series| series.position);
+    all.cold_sort_by_key(|series| series.position);
     all
 }
 

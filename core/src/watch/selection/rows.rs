@@ -17,6 +17,7 @@ use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
 use crate::base::hash::IndexSet;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rounded::{TimeFormat, format_span};
+use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_count, format_thousands, printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Activity, FaultKind};
@@ -54,7 +55,7 @@ fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidat
         }
     }
     items.retain(|item| !calls.replaced.contains(&item.position));
-    items.sort_by_key(|item| item.position);
+    items.cold_sort_by_key(|item| item.position);
     for index in 1..items.len() {
         if is_immediate_answer(analysis, items[index]) {
             // The handler has answered before the messages that it sent have arrived.

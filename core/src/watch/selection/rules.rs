@@ -13,6 +13,7 @@ use super::labels::Content;
 use super::log_lines::{is_loud, is_noise};
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::FaultKind;
@@ -72,10 +73,10 @@ fn is_file(candidate: &Candidate) -> bool {
 
 /// Returns the first item of each list, then the second of each, and so on.
 fn in_turns<'a>(lists: impl IntoIterator<Item = List<'a>>) -> List<'a> {
-    // This function is not generic, so that its sort is compiled once.
+    // This function is not generic, so it is compiled once.
     fn interleave(lists: Vec<List<'_>>) -> List<'_> {
         let mut items: Vec<_> = lists.into_iter().flat_map(|list| list.into_iter().enumerate()).collect();
-        items.sort_by_key(|(turn, _)| *turn);
+        items.cold_sort_by_key(|(turn, _)| *turn);
         items.into_iter().map(|(_, candidate)| candidate).collect()
     }
     interleave(lists.into_iter().collect())
@@ -361,7 +362,7 @@ impl<'a> Rules<'a> {
             });
             let mut last: List<'a> = kinds.into_iter().map(|kind| kind[0]).collect();
             let is_lost = |path: &str| path.contains('/') && loss.is_some_and(|loss| loss.contains(path));
-            last.sort_by_key(|operation| !self.entry(operation).body.split([' ', ',']).any(is_lost));
+            last.cold_sort_by_key(|operation| !self.entry(operation).body.split([' ', ',']).any(is_lost));
             last
         }))
     }
@@ -407,7 +408,7 @@ impl<'a> Rules<'a> {
             self.is_carrier(candidate)
                 || (is_to_offender(candidate) && self.analysis.withholds_value(candidate.position))
         });
-        list.sort_by_key(|candidate| (!is_to_offender(candidate), self.novelty(candidate).is_none()));
+        list.cold_sort_by_key(|candidate| (!is_to_offender(candidate), self.novelty(candidate).is_none()));
         self.vary(list)
     }
 
@@ -432,7 +433,7 @@ impl<'a> Rules<'a> {
         let mut list = self.filter(|candidate| {
             is_wanted(candidate) && self.role(candidate) > Role::Other && self.is_telling(candidate)
         });
-        list.sort_by_key(|candidate| std::cmp::Reverse(self.role(candidate)));
+        list.cold_sort_by_key(|candidate| std::cmp::Reverse(self.role(candidate)));
         self.vary(list)
     }
 
@@ -445,7 +446,7 @@ impl<'a> Rules<'a> {
         });
         let mut kinds = group_by(lines, |candidate| self.analysis.texts.at(candidate.position).kind);
         kinds.retain(|kind| kind.len() <= FEW * self.analysis.cluster.len());
-        kinds.sort_by_key(Vec::len);
+        kinds.cold_sort_by_key(Vec::len);
         in_turns(kinds)
     }
 

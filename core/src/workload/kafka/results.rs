@@ -9,6 +9,7 @@ use super::log::{KeyLog, KeyLogs};
 use super::rules::{CountsIn, Finding, LogAnomaly, is_graph_empty};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::validity::Validity;
@@ -141,7 +142,7 @@ impl Figures {
             finding.counts_in.includes_maelstrom() && finding.kind != LogAnomaly::Invented
         };
         let mut findings: Vec<&Finding<'_>> = findings.iter().filter(is_reported).collect();
-        findings.sort_by_key(|finding| finding.kind.name());
+        findings.cold_sort_by_key(|finding| finding.kind.name());
         let (mut error_types, mut unseen, mut errors_by_kind) = (Vec::new(), None, IndexMap::default());
         for same_kind in findings.chunk_by(|a, b| a.kind == b.kind) {
             let kind = same_kind[0].kind;
@@ -213,7 +214,7 @@ impl ErrorsOfKind {
 impl Unseen {
     /// Groups the unseen messages by key, in ascending order. `end` is the time of the last completion.
     fn new(mut findings: Vec<&Finding<'_>>, logs: &KeyLogs<'_>, end: Time) -> Unseen {
-        findings.sort_by_key(|finding| finding.key);
+        findings.cold_sort_by_key(|finding| finding.key);
         let (mut counts, mut messages) = (IndexMap::default(), IndexMap::default());
         for same_key in findings.chunk_by(|a, b| a.key == b.key) {
             let key = same_key[0].key;

@@ -6,6 +6,7 @@ use super::graph::Graph;
 use super::history::Transaction;
 use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::Model;
+use crate::base::sort::ColdSort as _;
 use crate::workload::evidence::{CycleProof, DependencyEdge, DependencyKind};
 
 /// All anomalies of a history.
@@ -42,7 +43,7 @@ impl TxnFindings {
                 });
             }
         }
-        anomalies.sort_by_key(|anomaly| (anomaly.kind, anomaly.txns.len()));
+        anomalies.cold_sort_by_key(|anomaly| (anomaly.kind, anomaly.txns.len()));
         let has_link = !evidence.links.is_empty() || evidence.has_self_link;
         TxnFindings { anomalies, is_graph_empty: !has_link && !graph.timelines.has_edges() }
     }
