@@ -1,16 +1,23 @@
 # Every recipe is one line that works without just, too.
 
-# format, lints, tests and documentation; .ci/run is the whole gate
-check:
-    cargo fmt --check && cargo clippy --workspace --all-targets -- -D warnings && cargo test --workspace && cargo test --test long && cargo xtask gate docs
+# An edit then compiles several times faster, and the first build a fifth slower. Without just, set it in your shell.
+export CARGO_INCREMENTAL := "1"
 
-# the quick tests
-test:
-    cargo test
+# the stages of the gate that run no test of the program
+check:
+    .ci/run format source clippy docs
+
+# these stages of the gate, or all
+gate *STAGES:
+    .ci/run {{STAGES}}
+
+# the quick tests, or some: just test --test it lin_kv
+test *ARGUMENTS:
+    cargo test {{ARGUMENTS}}
 
 # the long suites of traced programs and of processes in real time
-long:
-    cargo test --test long
+long *NAMES:
+    cargo test --test long -- {{NAMES}}
 
 # the tests with about ten times as many seeds
 thorough:
@@ -30,11 +37,11 @@ sweep SCENARIO:
 
 # nanoseconds per event compared with a bare loop, and peak memory
 bench:
-    cargo bench --bench speed
+    CARGO_INCREMENTAL=0 cargo bench --bench speed
 
 # instructions per event, and which files spend them (needs valgrind)
 profile:
-    CARGO_PROFILE_BENCH_DEBUG=line-tables-only cargo bench --bench speed -- instructions
+    CARGO_INCREMENTAL=0 CARGO_PROFILE_BENCH_DEBUG=line-tables-only cargo bench --bench speed -- instructions
 
 # a node on stdin and stdout
 serve:
@@ -46,7 +53,7 @@ page NAME:
 
 # the wheel and the archive, in dist/
 packages:
-    xtask/packages/build.py && xtask/packages/check.py
+    CARGO_INCREMENTAL=0 xtask/packages/build.py && xtask/packages/check.py
 
 # the drawings and screenshots of README and docs (needs chromium)
 pictures:

@@ -47,7 +47,7 @@ jobs:
           - { runner: macos-latest, rust: stable }
           - { runner: ubuntu-24.04-arm, rust: stable }
           # The tasks of maintainers need Unix.
-          - { runner: windows-latest, rust: stable, options: --exclude xtask }
+          - { runner: windows-latest, rust: stable, options: --exclude xtask --exclude gate }
           - { runner: ubuntu-latest, rust: "1.91" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20

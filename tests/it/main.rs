@@ -33,6 +33,7 @@ mod fault_tolerance;
 mod flood;
 #[cfg(unix)]
 mod foreign_texts;
+mod generated_files;
 #[cfg(unix)]
 mod growth;
 mod histories;
@@ -80,6 +81,4 @@ mod shrink;
 mod stdio;
 mod support;
 mod sweep;
-mod tidy;
 mod why;
-mod wording;

@@ -1,11 +1,9 @@
-//! Rules for the manual: every code block is tested, every command is valid, and every link has a target.
+//! Rules for the manual: every code block is tested, and every command is valid.
 //!
 //! This runs the commands of the README. `tests/long/manual.rs` runs those of all other pages.
 
 mod blocks;
 mod session;
-
-use std::path::Path;
 
 use blocks::{Block, Comparison, Kind, list_pages, parse_blocks, read};
 use session::Session;
@@ -174,66 +172,4 @@ fn commands_are_found_in_blocks_and_sentences() {
 #[should_panic(expected = "this command is cut")]
 fn a_cut_command_is_noticed() {
     quoted_commands("```console\n$ rumormill run x.json \\\n```\n");
-}
-
-/// Returns whether a page has a heading with this anchor, as GitHub makes it.
-fn has_anchor(page: &Path, anchor: &str) -> bool {
-    let to_anchor = |heading: &str| {
-        let kept = heading.trim().chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c));
-        kept.collect::<String>().to_lowercase().replace(' ', "-")
-    };
-    let text = std::fs::read_to_string(page).unwrap();
-    text.lines()
-        .filter(|line| line.starts_with('#'))
-        .any(|line| to_anchor(line.trim_start_matches('#')) == anchor)
-}
-
-#[test]
-fn links_between_pages_point_to_existing_files_and_headings() {
-    let mut dead = Vec::new();
-    for path in all_pages().into_iter().map(|page| root().join(page)) {
-        let page = std::fs::read_to_string(&path).unwrap();
-        for link in page.split("](").skip(1).map(|rest| rest.split(')').next().unwrap()) {
-            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-            // The published package has no screenshots and no CI files.
-            if link.starts_with("https://") || (file.ends_with(".png") && !root().join(".ci").exists()) {
-                continue;
-            }
-            let target = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
-            if !target.exists() || !(anchor.is_empty() || has_anchor(&target, anchor)) {
-                dead.push(format!("{} links to {link}", path.display()));
-            }
-        }
-    }
-    assert!(dead.is_empty(), "{}", dead.join("\n"));
-}
-
-#[test]
-fn pages_that_messages_and_comments_name_exist() {
-    let mut dead = String::new();
-    for (file, text) in crate::tidy::library()
-        .into_iter()
-        .chain(["template", "examples"].into_iter().flat_map(crate::tidy::sources))
-    {
-        for word in text.split(|c: char| !c.is_ascii_alphanumeric() && !"/.#-_".contains(c)) {
-            let link = word.trim_end_matches('.');
-            let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
-            if !page.starts_with("docs/") || !page.ends_with(".md") {
-                continue;
-            }
-            let target = root().join(page);
-            if !target.exists() || !(anchor.is_empty() || has_anchor(&target, anchor)) {
-                dead += &format!("{file} names {link}\n");
-            }
-        }
-    }
-    assert!(dead.is_empty(), "{dead}");
-}
-
-#[test]
-fn the_index_links_to_every_page() {
-    let index = read("docs/README.md");
-    let mut missing = list_pages("docs");
-    missing.retain(|page| page != "docs/README.md" && !index.contains(&page.replace("docs/", "](")));
-    assert!(missing.is_empty(), "docs/README.md lacks {missing:?}");
 }

@@ -1,10 +1,9 @@
-//! Tasks of the maintainers: the steps of the gate, the generators of the pages with measurements, and the fuzzer.
+//! Tasks of the maintainers: the generators of the pages with measurements and the fuzzer.
 
 use std::path::Path;
 
 pub mod defects;
 pub mod fuzz;
-pub mod gate;
 #[path = "../../tests/it/liars/mod.rs"]
 #[expect(dead_code, unused_imports, clippy::unwrap_used, reason = "its tests are run elsewhere")]
 mod liars;

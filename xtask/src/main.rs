@@ -7,13 +7,11 @@ use std::time::Duration;
 
 use clap::Parser;
 use xtask::pages::{Page, Scale};
-use xtask::{defects, fuzz, gate, root, search};
+use xtask::{defects, fuzz, root, search};
 
 /// Tasks of rumormill's maintainers.
 #[derive(Parser)]
 enum Task {
-    /// Run steps of the gate, by default all. They need `.ci/install` and `cargo test` first.
-    Gate { steps: Vec<gate::Step> },
     /// Measure again, and write a page of docs/. Exits with 1 if the page misses a goal that it must meet.
     Page {
         page: Page,
@@ -64,14 +62,6 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         return Ok(rumormill::cli::main(rumormill::protocol::all()));
     }
     match Task::parse() {
-        Task::Gate { steps } => {
-            let failed = gate::run(&steps);
-            if failed.is_empty() {
-                Ok(ExitCode::SUCCESS)
-            } else {
-                Err(format!("failed steps: {failed:?}").into())
-            }
-        }
         Task::Page { page, tiny: true, .. } => {
             for (_, text) in page.generate(Scale::Tiny).files {
                 print!("{text}");

@@ -1,4 +1,4 @@
-//! The step that runs the traced tests of `cargo test` with fewer rights: with those of a container, and then
+//! The stage that runs the traced tests of `cargo test` with fewer rights: with those of a container, and then
 //! without ptrace, as on macOS and ARM. Each test must pass or skip itself.
 //!
 //! It needs neither root nor Docker, and does not imitate the mounts of a container.
@@ -32,7 +32,7 @@ pub(super) fn run_tests() -> Outcome {
 
     let mut results = String::new();
     for profile in [Profile::Container, Profile::WithoutPtrace] {
-        // Rights belong to a thread and to the processes that it starts, so other steps keep theirs.
+        // Rights belong to a thread and to the processes that it starts, so other stages keep theirs.
         let outcome =
             std::thread::scope(|scope| scope.spawn(|| run_confined(profile, &program, &tests)).join());
         let summary =

@@ -1,4 +1,4 @@
-//! Steps that build other crates against the library, as users do.
+//! Stages that build other crates against the library, as users do.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Steps that test nodes as processes.
+//! Stages that test nodes as processes.
 
 use rayon::prelude::*;
 

@@ -1,15 +1,12 @@
-//! Rules for the source that a test can check: no leftovers, the size of files, generated files in sync. `xtask/tests/source/` checks
-//! the layers and the public interface.
+//! Rules for the text of the source: no leftovers, and no words in the wrong layer.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use expect_test::expect_file;
-use rumormill::protocol::{all, schema};
+use crate::root;
 
-use crate::support::root;
-
-pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
+/// Returns the paths of the files in a folder of the repository, and in its subfolders.
+pub(crate) fn list_files(folder: &str) -> Vec<String> {
     fn walk(folder: &Path, found: &mut Vec<PathBuf>) {
         for entry in std::fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
@@ -22,11 +19,12 @@ pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
     }
     let mut found = Vec::new();
     walk(&root().join(folder), &mut found);
-    let read = |path: PathBuf| {
-        let name = path.strip_prefix(root()).unwrap().to_string_lossy().replace('\\', "/");
-        (name, std::fs::read_to_string(&path).unwrap())
-    };
-    found.into_iter().map(read).collect()
+    found.iter().map(|path| path.strip_prefix(root()).unwrap().display().to_string()).collect()
+}
+
+/// Returns the text of each file in a folder, by its path.
+pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
+    list_files(folder).into_iter().map(|file| (file.clone(), crate::read(&file).unwrap())).collect()
 }
 
 /// Returns the sources of the library: those of the package for users, and those of `core`, `linux` and `node`.
@@ -52,37 +50,6 @@ pub(crate) fn before_tests(text: &str) -> &str {
     text.split("\n#[cfg(test)]").next().unwrap()
 }
 
-/// All files that the pages name exist.
-#[test]
-fn files_named_in_the_pages_exist() {
-    for page in ["ARCHITECTURE.md", "README.md", "docs/changing.md", "docs/guides/your-own-node.md"] {
-        let text = std::fs::read_to_string(root().join(page)).unwrap();
-        let quoted = text.split('`').skip(1).step_by(2);
-        let paths = quoted.filter(|it| {
-            [
-                "src/",
-                "core/src/",
-                "linux/src/",
-                "node/src/",
-                "tests/it/",
-                "tests/long/",
-                "docs/",
-                "scenarios/",
-                "examples/",
-            ]
-            .iter()
-            .any(|top| it.starts_with(top))
-        });
-        for path in paths.filter(|path| !path.contains("NAME") && !path.contains('*') && !path.contains(' '))
-        {
-            assert!(
-                root().join(path).exists() || root().join("template").join(path).exists(),
-                "{page} names {path}"
-            );
-        }
-    }
-}
-
 #[test]
 fn the_simulator_does_not_use_json_or_protocols() {
     for (file, text) in library().into_iter().filter(|(file, _)| !is_tests(file)) {
@@ -98,9 +65,6 @@ fn the_simulator_does_not_use_json_or_protocols() {
 fn there_are_no_leftovers() {
     for folder in ["src", "core/src", "linux/src", "node", "tests", "benches", "examples"] {
         for (file, text) in sources(folder) {
-            if file == "tests/it/tidy.rs" {
-                continue;
-            }
             for word in
                 ["todo!(", "unimplemented!(", "dbg!(", "TODO", "FIXME", "XXX", "#[ignore", "allow(dead_code"]
             {
@@ -111,19 +75,6 @@ fn there_are_no_leftovers() {
             }
         }
     }
-}
-
-#[test]
-fn the_schema_matches_the_registry() {
-    let now = serde_json::to_string_pretty(&schema(&all())).unwrap() + "\n";
-    expect_file![root().join("scenario.schema.json")].assert_eq(&now);
-}
-
-#[test]
-fn the_glossary_matches_the_registry() {
-    let now = rumormill::protocol::glossary::glossary(&all());
-    expect_file![root().join("docs/reference/glossary.md")].assert_eq(&now);
-    assert!(!now.contains("|  |\n"), "everything has its sentence: {now}");
 }
 
 #[test]

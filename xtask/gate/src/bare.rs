@@ -1,4 +1,4 @@
-//! The step that runs integration tests as on a stranger's machine: as another user than root, with no tools but those of every Debian and
+//! The stage that runs integration tests as on a stranger's machine: as another user than root, with no tools but those of every Debian and
 //! a C compiler, and with variables that would change the program's output. A test that needs more must skip itself.
 
 use std::path::{Path, PathBuf};

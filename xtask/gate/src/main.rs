@@ -1,12 +1,12 @@
-//! The steps of the gate that follow `cargo test`. They use the program that the tests have built, which has an optimised simulator.
+//! The stages of the gate that are more than one command. `.ci/run` builds and installs what they need.
+//!
+//! Most use the program that the tests have built, which has an optimised simulator.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, ExitCode};
 use std::time::Instant;
 
-use clap::ValueEnum;
-
-use crate::root;
+use clap::{Parser, ValueEnum};
 
 mod bare;
 mod confined;
@@ -18,12 +18,12 @@ mod packages;
 mod programs;
 mod servers;
 
-/// The output of a step that has passed, or the reason why it has failed.
+/// The output of a stage that has passed, or the reason why it has failed.
 type Outcome = Result<String, String>;
 
-/// A step of the gate.
+/// A stage of the gate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Step {
+enum Stage {
     /// Build and test the example nodes around tikv's raft and OmniPaxos.
     Libraries,
     /// Build and test the crates that `new --crate` writes, and compare digests with and without the optimiser.
@@ -54,29 +54,33 @@ pub enum Step {
     Disk,
 }
 
-impl Step {
-    /// Returns whether the step only computes. Such steps run in the background, on the cores that the others leave idle.
+impl Stage {
+    fn to_name(self) -> String {
+        self.to_possible_value().expect("no stage is hidden").get_name().to_owned()
+    }
+
+    /// Returns whether the stage only computes. Such stages run in the background, on the cores that the others leave idle.
     fn is_background(self) -> bool {
-        matches!(self, Step::Libraries | Step::NewCrates | Step::Pages)
+        matches!(self, Stage::Libraries | Stage::NewCrates | Stage::Pages)
     }
 
     fn run(self) -> Outcome {
         match self {
-            Step::Libraries => crates::test_libraries(),
-            Step::NewCrates => crates::test_new_crates(),
-            Step::Pages => {
+            Stage::Libraries => crates::test_libraries(),
+            Stage::NewCrates => crates::test_new_crates(),
+            Stage::Pages => {
                 for page in ["fidelity", "demers"] {
                     output(background(built("xtask")).args(["page", page, "--check"]))?;
                 }
                 Ok(String::new())
             }
-            Step::Packages => packages::check_packages(),
-            Step::Docs => docs::check_rendered_docs(),
-            Step::Lint => lint::check_new_files(),
-            Step::Bare => bare::run_tests(),
-            Step::Confined => confined::run_tests(),
-            Step::Browser => output(command("cargo").args(["test", "--test", "browser"])),
-            Step::Benchmarks => {
+            Stage::Packages => packages::check_packages(),
+            Stage::Docs => docs::check_rendered_docs(),
+            Stage::Lint => lint::check_new_files(),
+            Stage::Bare => bare::run_tests(),
+            Stage::Confined => confined::run_tests(),
+            Stage::Browser => output(command("cargo").args(["test", "--test", "browser"])),
+            Stage::Benchmarks => {
                 output(command("cargo").args(["test", "--bench", "*", "--", "tiny"]))?;
                 let counts =
                     output(command("cargo").args(["test", "--bench", "speed", "--", "instructions"]))?;
@@ -86,45 +90,67 @@ impl Step {
                     .map(|line| format!("{line}\n"))
                     .collect())
             }
-            Step::RealTime => programs::test_in_real_time(),
-            Step::Disk => disk::compare_with_ext4(),
-            Step::Servers => servers::test_examples(),
-            Step::VirtualTime => programs::test_in_virtual_time(),
+            Stage::RealTime => programs::test_in_real_time(),
+            Stage::Disk => disk::compare_with_ext4(),
+            Stage::Servers => servers::test_examples(),
+            Stage::VirtualTime => programs::test_in_virtual_time(),
         }
     }
 }
 
-/// Runs these steps, or all if there are none, and returns those that have failed.
-pub fn run(steps: &[Step]) -> Vec<Step> {
-    let steps = if steps.is_empty() { Step::value_variants() } else { steps };
-    let (background, foreground): (Vec<Step>, Vec<Step>) =
-        steps.iter().partition(|step| step.is_background());
+/// Runs stages of the gate. Use `.ci/run STAGE`, which prepares them.
+#[derive(Parser)]
+struct Arguments {
+    #[arg(required = true)]
+    stages: Vec<Stage>,
+}
+
+fn main() -> ExitCode {
+    let failed = run(&Arguments::parse().stages);
+    if failed.is_empty() {
+        return ExitCode::SUCCESS;
+    }
+    let names: Vec<String> = failed.into_iter().map(Stage::to_name).collect();
+    eprintln!("To repeat what has failed: .ci/run {}", names.join(" "));
+    ExitCode::FAILURE
+}
+
+/// Runs these stages, and returns those that have failed.
+fn run(stages: &[Stage]) -> Vec<Stage> {
+    let (background, foreground): (Vec<Stage>, Vec<Stage>) =
+        stages.iter().partition(|stage| stage.is_background());
     std::thread::scope(|scope| {
         // All start at once, because much of a build uses a single core.
-        let threads: Vec<_> = background.chunks(1).map(|step| scope.spawn(|| run_in_order(step))).collect();
+        let threads: Vec<_> = background.chunks(1).map(|stage| scope.spawn(|| run_in_order(stage))).collect();
         let mut failed = run_in_order(&foreground);
         failed.extend(
-            threads.into_iter().flat_map(|thread| thread.join().expect("a step returns its failure")),
+            threads.into_iter().flat_map(|thread| thread.join().expect("a stage returns its failure")),
         );
         failed
     })
 }
 
-fn run_in_order(steps: &[Step]) -> Vec<Step> {
+fn run_in_order(stages: &[Stage]) -> Vec<Stage> {
     let mut failed = Vec::new();
-    for &step in steps {
+    for &stage in stages {
+        let name = stage.to_name();
         let start = Instant::now();
-        let outcome = step.run();
+        let outcome = stage.run();
         let seconds = start.elapsed().as_secs();
         match outcome {
-            Ok(output) => print!("-- {step:?} passed in {seconds} s\n{output}"),
+            Ok(output) => print!("-- {name} passed in {seconds} s\n{output}"),
             Err(reason) => {
-                println!("-- {step:?} FAILED after {seconds} s\n{reason}");
-                failed.push(step);
+                println!("-- {name} FAILED after {seconds} s\n{reason}");
+                failed.push(stage);
             }
         }
     }
     failed
+}
+
+/// Returns the root folder of the repository.
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this package is in xtask/gate")
 }
 
 /// Returns the path of a program that `cargo test` has built.
@@ -167,4 +193,19 @@ fn files(patterns: &[&str]) -> Result<Vec<String>, String> {
     let list = ["-c", "safe.directory=*", "ls-files", "-z", "--cached", "--others", "--exclude-standard"];
     let names = output(command("git").args(list).args(patterns))?;
     Ok(names.split_terminator('\0').filter(|name| root().join(name).is_file()).map(str::to_owned).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_script_lists_every_stage() {
+        let script = std::fs::read_to_string(root().join(".ci/run")).unwrap();
+        let lists = script.lines().filter(|line| line.contains("_stages=("));
+        let listed: Vec<&str> = lists.flat_map(|line| line.split(['(', ' ', ')'])).collect();
+        for stage in Stage::value_variants() {
+            assert!(listed.contains(&stage.to_name().as_str()), "{stage:?}");
+        }
+    }
 }

@@ -1,4 +1,4 @@
-//! The step that tests the examples of etcd, SQLite, the shop and the orders: each passes as it is, and fails with an unsafe setting or a bug.
+//! The stage that tests the examples of etcd, SQLite, the shop and the orders: each passes as it is, and fails with an unsafe setting or a bug.
 
 use super::{Outcome, built, command};
 use crate::root;

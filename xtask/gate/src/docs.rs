@@ -1,6 +1,6 @@
 //! Checks the pages that rustdoc renders for `rumormill`: no link is dead, and each path in the guides, the template and the examples has a page.
 //!
-//! Which items are shown is a matter of the source, which `xtask/tests/source/` checks. Links to other sites are not followed.
+//! Which items are shown is a matter of the source, which `xtask/gate/tests/source/` checks. Links to other sites are not followed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};

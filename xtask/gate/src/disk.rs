@@ -1,4 +1,4 @@
-//! The step that compares the simulated disk with ext4: each state that a copy of a loop device has must be a state of the model.
+//! The stage that compares the simulated disk with ext4: each state that a copy of a loop device has must be a state of the model.
 
 use super::{Outcome, built, command, output};
 
@@ -13,7 +13,7 @@ const MAX_CRASHES: u32 = 3_000;
 pub(super) fn compare_with_ext4() -> Outcome {
     if let Err(reason) = output(command("unshare").args(["--mount", "losetup", "--find"])) {
         return Ok(format!(
-            "NOT COMPARED: this step needs root and a loop device; in Docker, use --privileged\n{reason}"
+            "NOT COMPARED: this stage needs root and a loop device; in Docker, use --privileged\n{reason}"
         ));
     }
     let states = built("../tmp/ext4.txt");

@@ -1,12 +1,15 @@
-//! Rules for the source of the published packages: their layers, their dependencies, and the list of the public interface.
+//! Rules for the source and the manual that need no build: layers, dependencies, the public interface, links.
 #![allow(clippy::unwrap_used, reason = "a test may stop at what it did not expect")]
 
 mod dependencies;
 mod interface;
 mod layers;
 mod library;
+mod links;
 mod parse;
 mod paths;
+mod tidy;
+mod wording;
 
 use std::path::Path;
 use std::sync::LazyLock;
@@ -17,7 +20,7 @@ use library::Library;
 static LIBRARY: LazyLock<Library> = LazyLock::new(|| parse::parse_library(&read));
 
 fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
 }
 
 /// Returns the text of a file of the repository, if it exists.

@@ -1,4 +1,4 @@
-//! The step that checks what is distributed: the five crates, the wheel and the archive. It compiles nothing.
+//! The stage that checks what is distributed: the five crates, the wheel and the archive. It compiles nothing.
 //!
 //! It runs the two scripts that docs/guides/installing.md shows.
 
