@@ -89,9 +89,9 @@
 //! # Versions
 //!
 //! Code that compiles with a released version also compiles with every later version: public paths, methods, fields, variants and trait
-//! impls stay, and traits get no new required items. What nodes, judges and observers are given, such as [`ErrorCode`](node::ErrorCode), also
-//! gets no new variants and fields. Other structs may get new fields and other enums new variants, so write `..` and `_` in patterns. Later
-//! versions also read the files of released versions. `docs/reference/formats.md` has the complete promise.
+//! impls stay, and traits get no new required items. An exhaustive `match` and a struct literal keep compiling,
+//! because only types that are `#[non_exhaustive]` or have private fields can grow. Later versions also read
+//! the files of released versions. `docs/reference/formats.md` has the complete promise.
 #![cfg_attr(not(unix), expect(dead_code, unused_imports, reason = "programs can only be run on Unix"))]
 
 #[cfg(feature = "cli")]

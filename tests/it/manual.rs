@@ -9,7 +9,6 @@ use blocks::{Block, Comparison, Kind, list_pages, parse_blocks, read};
 use session::Session;
 
 use crate::program::{TRACING, find_usage_error, skip_without};
-use crate::support::root;
 
 /// The commands that may be marked as not run, outside the pages of measurements.
 const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];

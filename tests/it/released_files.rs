@@ -88,11 +88,12 @@ fn files_of_every_release_give_the_same_results() {
                     [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
                 format!("{}: {command}: {:?}\n{stdout}\n{stderr}", release.name, output.status)
             };
-            // With another engine a run may have another verdict, but it must complete.
-            let is_same_engine = release.engine == ENGINE;
-            let is_good = |now: i32| if is_same_engine { now == *code } else { (0..=2).contains(&now) };
+            // With another engine a run may have another verdict, but it must complete. So may that of a
+            // program, which also depends on this machine's shell and Python.
+            let is_same_run = release.engine == ENGINE && !has_program;
+            let is_good = |now: i32| if is_same_run { now == *code } else { (0..=2).contains(&now) };
             assert!(output.status.code().is_some_and(is_good), "it was {code}: {}", told());
-            if let Some(expected) = expected.as_ref().filter(|_| is_same_engine) {
+            if let Some(expected) = expected.as_ref().filter(|_| is_same_run) {
                 assert_eq!(
                     digest(&output).as_ref(),
                     Some(expected),
@@ -143,6 +144,46 @@ fn saved_failures_of_a_system_fail_until_its_bugs_are_fixed() {
         let report: serde_json::Value = serde_json::from_slice(&fixed.stdout).unwrap();
         assert_eq!(report["verdict"], "pass", "{file}: {report}");
     }
+}
+
+#[test]
+fn a_saved_failure_of_a_web_service_still_fails() {
+    if skip_without(&[TRACING, "python3"]) {
+        return;
+    }
+    let output = release_named("2b6c9e14").run("regress saved/http.json --system system/http.toml");
+    let report = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.code() == Some(1) && report.contains("listed"), "{output:?}");
+}
+
+#[test]
+fn served_nodes_start_with_the_data_that_a_release_has_stored() {
+    let mut count = 0;
+    for release in releases() {
+        for entry in release.files.path().join("served").read_dir().into_iter().flatten() {
+            let folder = entry.unwrap().path();
+            if !folder.is_dir() {
+                continue;
+            }
+            let requests = std::fs::File::open(folder.with_extension("read.jsonl")).unwrap();
+            let mut serve = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
+            serve.arg("serve").arg(folder.file_name().unwrap()).arg("--data").arg(&folder);
+            let output = serve.stdin(requests).output().unwrap();
+
+            let expected = std::fs::read(folder.with_extension("answers.jsonl")).unwrap();
+            assert_eq!(last_answer(&output.stdout), last_answer(&expected), "{folder:?}: {output:?}");
+            count += 1;
+        }
+    }
+    assert!(count >= 9, "{count} folders");
+}
+
+/// Returns the body of a node's last line, without the id that changes with each start.
+fn last_answer(stdout: &[u8]) -> Option<serde_json::Value> {
+    let mut line: serde_json::Value =
+        serde_json::from_str(str::from_utf8(stdout).ok()?.lines().last()?).unwrap();
+    line["body"].as_object_mut().unwrap().remove("msg_id");
+    Some(line["body"].take())
 }
 
 #[test]

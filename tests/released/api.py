@@ -5,8 +5,9 @@
 Run it at a release, and add the file to tests/released/4655519/crate/tests/released.rs. It holds only what the files of
 earlier releases lack. It prints how many items it uses in which way, and those that it leaves out.
 
-Left alone is what may grow: further variants, fields and provided methods, and longer lists in constants. Items that the
-documentation hides are listed like all others.
+Each enum gets an exhaustive `match`, and each struct and variant that a program can build gets a literal. Left alone is
+what may grow: `#[non_exhaustive]` types, provided methods, and lists in constants. Items that the documentation hides are
+listed like all others.
 
 Rustdoc's JSON is unstable. If its format is a new one, compare it with what is read here, then change `FORMATS`.
 """
@@ -153,6 +154,10 @@ def is_provided(item):
     """Whether a trait has a method or a constant for those who do not write it."""
     inner = opened(item)[1]
     return bool(inner.get("has_body") or inner.get("value"))
+
+
+def is_exhaustive(item: dict) -> bool:
+    return "non_exhaustive" not in json.dumps(item["attrs"])
 
 
 def unnumbered(piece):
@@ -348,7 +353,6 @@ class Uses:
     def __init__(self, library, older):
         self.library, self.pieces, self.unnamed, self.counts = library, [], [], collections.Counter()
         self.known = {unnumbered(piece) for text in older for piece in re.split(r"\n(?=[^\s}])", text.rstrip())}
-        self.written_out = self.enums_of_nodes()
         for number, (path, *_) in sorted(library.paths.items(), key=lambda item: item[1]):
             item = library.item(number)
             use = item and getattr(self, f"use_{opened(item)[0]}", None)
@@ -402,14 +406,11 @@ class Uses:
 
     def use_struct(self, item, path):
         scope, of = self.library.scope(item), own(item, path)
-        kind, fields, is_whole = self.library.fields(item)
+        _, fields, is_whole = self.library.fields(item)
         for field in fields:
             self.use_field(field, scope, of, "a0")
-        is_whole = is_whole and "non_exhaustive" not in json.dumps(item["attrs"])
-        if kind != "named" and is_whole:
-            self.build("structs", item, path, scope, of)
-        elif is_whole and any(implements(self.library.item(one), "Default") for one in opened(item)[1]["impls"]):
-            self.function("structs, some fields as in another", scope, [of], of, f"{path} {{ ..a0 }}")
+        if is_whole and is_exhaustive(item):
+            self.build("struct literals", item, path, scope, of)
 
     def use_field(self, field: dict, scope: tuple, outermost: str, owner: str) -> None:
         """Uses a field of the value `owner`, which a program reaches from a value `a0` of the type `outermost`."""
@@ -436,46 +437,30 @@ class Uses:
 
     def use_enum(self, item, path):
         scope, of = self.library.scope(item), own(item, path)
+        arms = []
         for variant in self.library.children(item):
             name = f"{path}::{variant['name']}"
-            kind, fields, _ = self.library.fields(variant)
-            if kind != "named" or item["id"] in self.written_out:
-                try:
-                    self.build("variants", variant, name, scope, of)
-                except Unreachable:
-                    for field in fields:
-                        place = f"(*match a0 {{ {name} {{ {field['name']}: it, .. }} => it, _ => loop {{}} }})"
-                        self.use_unnamed_value(opened(field)[1], scope, of, place)
-                continue
-            names, same = [field["name"] for field in fields], []
-            for field in fields:
-                with self.names(f"the type of {name}.{field['name']}"):
-                    same.append(f"let _: &mut {self.library.type(opened(field)[1])} = {field['name']};")
-            body = f"if let {name} {{ {joined([*names, '..'])} }} = a0 {{ {' '.join(same)} }}"
-            self.function("variants that may get more fields", scope, [f"&mut {of}"], None, body)
+            arms.append(f"{name} {{ .. }} => (),")
+            if is_exhaustive(variant):
+                self.build("variants", variant, name, scope, of)
+            for field in self.library.fields(variant)[1]:
+                place = f"(*match a0 {{ {name} {{ {field['name']}: it, .. }} => it, _ => loop {{}} }})"
+                written = self.library.type_if_named(opened(field)[1])
+                if not written:
+                    self.use_unnamed_value(opened(field)[1], scope, of, place)
+                elif not is_exhaustive(variant):
+                    self.same("fields", scope, of, written, f"&mut {place}")
+        if is_exhaustive(item):
+            self.function("exhaustive matches", scope, [of], None, f"match a0 {{ {' '.join(arms)} }}")
 
     def build(self, what, item, path, scope, of):
         kind, fields, _ = self.library.fields(item)
-        inputs = [self.library.type(opened(field)[1]) for field in fields]
+        # A field whose type has no path is left to inference.
+        inputs = [self.library.type_if_named(opened(field)[1]) for field in fields]
         names = [f"{field['name']}: " if kind == "named" else "" for field in fields]
-        values = [f"{name}a{place}" for place, name in enumerate(names)]
+        values = joined(name + (f"a{place}" if inputs[place] else "loop {}") for place, name in enumerate(names))
         around = {"unit": "", "tuple": "({})", "named": " {{ {} }}"}[kind]
-        self.function(what, scope, inputs, of, path + joined(values, around))
-
-    def enums_of_nodes(self):
-        """What nodes answer, announce and ask services. Programs write these variants with all fields."""
-        impls = [item for item in self.library.index.values() if implements(item, "Interface")]
-        left = [child for item in impls for child in self.library.children(item)]
-        left += [item for item in self.library.index.values() if item["name"] == "Ask"]
-        found = set()
-        while left:
-            item = left.pop()
-            found.add(item["id"])
-            fields = [field for variant in self.library.children(item) for field in self.library.fields(variant)[1]]
-            numbers = re.findall(r'"id": (\d+)', json.dumps([opened(one)[1] for one in fields or [item]]))
-            below = filter(None, map(self.library.item, set(numbers)))
-            left += [one for one in below if "enum" in one["inner"] and one["id"] not in found]
-        return found
+        self.function(what, scope, [one or "()" for one in inputs], of, path + around.format(values))
 
     # Traits.
 

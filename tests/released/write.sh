@@ -122,6 +122,29 @@ save_of_system log --nemesis kill
 save_of_system check --nemesis action
 save_of_system set
 save_of_system transactions
+options+=([http]="--system system/http.toml")
+save_of_system http --nemesis crash
+# Each fault of connections and machines, and a trace with the packets of clients.
+cat > saved/faults.json << 'END'
+{
+  "format": 1, "name": "faults", "seed": 1, "nodes": 1,
+  "protocol": { "requests": {} }, "workload": { "requests": { "rate": 5.0, "time_limit": "2s" } }, "settle": "2s",
+  "faults": [
+    { "at": "100ms", "for": "200ms", "fault": { "reset": { "nodes": ["n0"], "clients": true, "on": "send" } } },
+    { "at": "300ms", "for": "200ms", "fault": { "split": { "nodes": ["n0"], "clients": true } } },
+    { "at": "500ms", "for": "100ms", "fault": { "clock_step": { "nodes": ["n0"], "by": "-1s", "on": "both" } } },
+    { "at": "600ms", "for": "100ms", "fault": { "full_disk": { "nodes": ["n0"] } } },
+    { "at": "700ms", "for": "100ms", "fault": { "lookups": { "nodes": ["n0"], "error": "servfail" } } },
+    { "at": "800ms", "for": "100ms", "fault": { "kill_child": { "nodes": ["n0"] } } },
+    { "at": "900ms", "for": "100ms", "fault": { "one_client": { "nodes": ["n0"], "nth": 1 } } },
+    { "at": "1000ms", "for": "100ms", "fault": { "silent_drop": { "nodes": ["n0"], "clients": true } } },
+    { "at": "1200ms", "for": "100ms", "fault": { "stop": { "nodes": ["n0"], "grace": "1s" } } },
+    { "at": "1700ms", "for": "100ms", "fault": { "new_address": { "nodes": ["n0"], "if_looked_up": true } } }
+  ]
+}
+END
+options+=([faults]="${options[http]}")
+run run saved/faults.json ${options[faults]} --trace packets.jsonl
 for part in 1 2; do
   run hunt --system system --seeds 0..6 --budget 20runs --shard $part/2 --out system-hunt-$part
   run hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1 --seeds 0..8 --shard $part/2 --out hunt-$part
@@ -151,6 +174,19 @@ for name in graph matrix; do
   run sweep $name.json --seeds 0..2 --out $name
   mv failures/$name-seed-0.json saved/$name.json
 done
+# The data of served nodes. NAME.read.jsonl has requests for a restarted node, and NAME.answers.jsonl its answers.
+mkdir served
+requests() { # BODY...
+  printf '{"src":"c1","dest":"n0","body":{%s}}\n' '"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]' "$@"
+}
+serve() { # PROTOCOL WRITE READ
+  requests "\"msg_id\":2,$2" | run serve "$1" --data "served/$1"
+  requests "\"msg_id\":2,$3" | tee "served/$1.read.jsonl" | "$program" serve "$1" --data "served/$1" > "served/$1.answers.jsonl"
+}
+for name in gossip flood plumtree push-pull gossipsub; do serve $name '"type":"broadcast","message":42' '"type":"read"'; done
+for name in g-counter pn-counter; do serve $name '"type":"add","delta":42' '"type":"read"'; done
+serve g-set '"type":"add","element":42' '"type":"read"'
+serve caspaxos '"type":"write","key":1,"value":42' '"type":"read","key":1'
 # Traces.
 run run mesh.json --trace mesh.jsonl
 program=$disk_program run run disks.json --set 'protocol={"my-node":{}}' --trace disks.jsonl
@@ -185,7 +221,7 @@ scratch=$(mktemp -d)
 cp -r . "$scratch/files" && cd "$scratch/files"
 for scenario in *.json; do open run "$scenario"; done
 open run saved/sockets.json $sockets
-for name in server disk command stall log check set transactions; do open run saved/$name.json ${options[$name]}; done
+for name in server disk command stall log check set transactions http faults; do open run saved/$name.json ${options[$name]}; done
 for file in system/*.toml; do open check "$file"; done
 for name in hunt system-hunt passed-hunt; do open merge $name-1 $name-2 --out $name; done
 for name in graph matrix; do
@@ -195,6 +231,8 @@ done
 open why lossy.json --samples 3 --grid 3
 open shrink lossy.json --out smaller.json
 open check storm.json
+open replay packets.jsonl
+open view packets.jsonl --out packets.html
 open replay disks.jsonl
 open view disks.jsonl --out disks.html
 for name in lossy storm members mesh; do

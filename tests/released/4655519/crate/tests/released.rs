@@ -40,6 +40,9 @@ mod api_unnamed_83125b11;
 #[cfg(target_os = "linux")]
 #[path = "../../../1bba223e/api.rs"]
 mod api_1bba223e;
+#[cfg(target_os = "linux")]
+#[path = "../../../2b6c9e14/api.rs"]
+mod api_2b6c9e14;
 mod node;
 mod own_workload;
 
