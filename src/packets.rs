@@ -38,6 +38,6 @@ pub fn new_transcript<W: Write>(out: W, window: Window) -> Transcript<W> {
 }
 
 /// Returns a recorder for a page that reads packets.
-pub(crate) fn new_recorder(window: Window) -> Recorder {
+pub fn new_recorder(window: Window) -> Recorder {
     recorder_with_reader(Recorder::for_page(window), new_reader)
 }

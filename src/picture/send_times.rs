@@ -6,7 +6,6 @@
 use super::columns::Columns;
 use super::data::TimeUnit;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::watch::recording::{Lifecycle, Recording};
 
 /// For each node, the distinct times at which it handled an input, in ascending order.
@@ -52,7 +51,7 @@ fn non_message_inputs(run: &Recording, unit: TimeUnit) -> Vec<(u64, NodeId)> {
     let mut inputs: Vec<_> = starts.map(|(time, node, _)| (unit.time(*time), *node)).collect();
     inputs.extend(run.firings.iter().map(|(time, node, _)| (unit.time(*time), *node)));
     inputs.extend(run.operations.iter().map(|op| (unit.time(op.asked), op.node)));
-    inputs.cold_sort();
+    inputs.sort();
     inputs
 }
 

@@ -18,7 +18,7 @@ use rumormill::watch::recording::{Recorder, Recording};
 use rumormill::watch::sequence_diagram::SequenceDiagram;
 use rumormill::watch::trace::{FORMAT, Header, Tracer};
 use rumormill::watch::trace_reader;
-use rumormill::watch::transcript::{Transcript, Window};
+use rumormill::watch::transcript::Window;
 
 use super::connections::read_damaged;
 use super::hostile::{mutated, one, value};
@@ -225,7 +225,7 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
     }
     let json = report.json(None);
     serde_json::from_str::<&serde_json::value::RawValue>(&json).expect("a report is JSON");
-    let mut transcript = Transcript::new(Vec::new(), Window::ALL);
+    let mut transcript = rumormill::packets::new_transcript(Vec::new(), Window::ALL);
     trace_reader::replay_trace(&trace[..], &mut transcript).unwrap_or_else(|error| panic!("{error}"));
     let written = serde_json::to_string(&explicit(protocol, scenario)).expect("a scenario can be written");
     read(protocol, "explicit", &written).unwrap_or_else(|misfit| panic!("{misfit}\n{written}"));

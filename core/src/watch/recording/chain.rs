@@ -5,7 +5,6 @@
 //! shortest chain counts, so that messages triggered by a timer are not mistaken for a long chain.
 
 use super::Recording;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 
 /// A message counts as a reply if it follows an incoming one by less than the node's mean gap between arrivals, divided by this.
@@ -24,7 +23,7 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
         inboxes.resize(inboxes.len().max(dst + 1), Vec::new());
         inboxes[dst].push(index);
     }
-    indices.cold_sort_by_key(|index| messages[*index].passage.sent);
+    indices.sort_by_key(|index| messages[*index].passage.sent);
     let mut chain_lengths = vec![0; messages.len()];
     indices.into_iter().any(|index| {
         let envelope = messages[index].passage;

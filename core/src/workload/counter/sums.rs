@@ -1,7 +1,5 @@
 //! The set of sums that are possible when it is unknown whether some adds took effect.
 
-use crate::base::sort::ColdSort as _;
-
 /// A set of integers, as sorted disjoint ranges. Both ends are included, and there is a gap between any two ranges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sums {
@@ -23,7 +21,7 @@ impl Sums {
     /// The non-generic body of [`Sums::reachable`].
     fn from_deltas(definite: i128, mut optional: Vec<i64>) -> Sums {
         // Add small deltas first: their ranges merge, so large deltas have fewer ranges to duplicate.
-        optional.cold_sort_by_key(|delta| delta.unsigned_abs());
+        optional.sort_by_key(|delta| delta.unsigned_abs());
         let mut sums = Sums { ranges: vec![(definite, definite)], is_exact: true };
         optional.iter().for_each(|delta| sums.add_optional((*delta).into()));
         sums
@@ -37,7 +35,7 @@ impl Sums {
             unmerged.push((min + delta, max + delta));
         }
         // The list consists of two sorted runs, which a stable sort merges in linear time.
-        unmerged.cold_sort();
+        unmerged.sort();
         for (min, max) in unmerged {
             match self.ranges.last_mut() {
                 Some((_, end)) if min <= *end + 1 => *end = (*end).max(max),
