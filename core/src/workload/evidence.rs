@@ -132,8 +132,11 @@ impl Proof {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LinearizabilityProof {
-    /// The key.
+    /// The key. It is null for a model that is judged as a whole.
     pub key: Value,
+    /// Whether the steps show the states of a [model](super::model), as `Debug` prints them.
+    #[serde(rename = "model", default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_of_model: bool,
     /// The cited operations and the last few others of the key, in the order in which they began.
     pub operations: Vec<CitedOperation>,
     /// The steps of the order that are among `operations`. An operation without a step had no effect, or had not yet taken effect.

@@ -22,7 +22,6 @@ mod groups;
 mod keys;
 mod proof;
 mod register;
-mod search_paths;
 
 pub use figures::Figures;
 

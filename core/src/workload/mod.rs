@@ -41,9 +41,11 @@ pub mod g_set;
 mod history;
 pub mod kafka;
 pub mod lin_kv;
+mod linearizability;
 #[doc(hidden)]
 pub mod load;
 pub mod membership;
+pub mod model;
 pub(crate) mod problem_kind;
 mod problem_titles;
 pub(crate) mod recovery;

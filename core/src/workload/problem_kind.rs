@@ -30,6 +30,7 @@ crate::identifiers! {
         RepeatedId = "repeated",
         NoOrder = "no order",
         Undecided = "undecided",
+        BrokenModel = "broken model",
         WrittenTwice = "written twice",
         Behind = "behind",
         InventedCommit = "invented commit",

@@ -49,6 +49,7 @@ fn title(kind: ProblemKind) -> &'static str {
         ProblemKind::RepeatedId => "id not unique",
         ProblemKind::NoOrder => "not linearizable",
         ProblemKind::Undecided => "undecided",
+        ProblemKind::BrokenModel => "broken model",
         ProblemKind::WrittenTwice => "value written twice",
         ProblemKind::Behind => "node lacks messages",
         ProblemKind::InventedCommit => "committed offset invented",

@@ -8,4 +8,5 @@ pub mod g_set;
 pub mod kafka;
 pub mod lin_kv;
 pub mod membership;
+pub mod model;
 pub mod unique_ids;

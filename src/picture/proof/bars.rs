@@ -52,7 +52,7 @@ pub(super) fn draw_cited(evidence: &Evidence, run: &Recording) -> Option<Drawing
         return None;
     }
     let mut drawing = Drawing::default();
-    draw_bars(&mut drawing, &bars, run);
+    draw_bars(&mut drawing, &bars, States::InColumn, run);
     let omitted = evidence.operations.len() - bars.len();
     if omitted > 0 {
         add_paragraph(
@@ -91,17 +91,23 @@ pub(super) fn draw_order(
 
     let mut drawing = Drawing::default();
     let key = proof.key.text();
-    let title = format!("the longest legal order of key {}", truncate_chars(&key, 12));
+    let mut title = "the longest legal order".to_owned();
+    if !proof.is_of_model || key != "null" {
+        title += &format!(" of key {}", truncate_chars(&key, 12));
+    }
     drawing.text(0, 12, Anchor::Start, "quiet", &title);
-    drawing.text(WIDTH, 12, Anchor::End, "quiet", "its value");
+    if !proof.is_of_model {
+        drawing.text(WIDTH, 12, Anchor::End, "quiet", "its value");
+    }
     drawing.add_space(2);
-    draw_bars(&mut drawing, &bars, run);
+    draw_bars(&mut drawing, &bars, if proof.is_of_model { States::InText } else { States::InColumn }, run);
     let state = match proof.order.last().map(|step| step.after.as_str()) {
-        None | Some("null") => "does not exist".to_owned(),
-        Some(value) => format!("holds {value}"),
+        None if proof.is_of_model => "model has its initial state".to_owned(),
+        Some(state) if proof.is_of_model => format!("model is {state}"),
+        None | Some("null") => "key does not exist".to_owned(),
+        Some(value) => format!("key holds {value}"),
     };
-    let verdict =
-        format!("✗ fits nowhere: at the end of this order the key {state}, and no other order helps.");
+    let verdict = format!("✗ fits nowhere: at the end of this order the {state}, and no other order helps.");
     add_paragraph(&mut drawing, "bad", &verdict);
     add_paragraph(
         &mut drawing,
@@ -111,8 +117,15 @@ pub(super) fn draw_order(
     Some(drawing)
 }
 
+/// Where a row shows the state after its step. That of a model is too long for the column.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum States {
+    InColumn,
+    InText,
+}
+
 /// Draws the rows at the bottom of the drawing, with a line through the steps of the order.
-fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], run: &Recording) {
+fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], states: States, run: &Recording) {
     let axis = OrdinalAxis::new(bars);
     // The texts come last, so that they cover the line.
     let (mut texts, mut points, mut misfit) = (Vec::new(), Vec::new(), None);
@@ -128,7 +141,10 @@ fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], run: &Recording) {
             Role::Context => ("row", "quiet", "bar context", ""),
         };
         let text = format!("{}: {}{cross}", describe_origin(operation, run), describe_outcome(operation));
-        let lines = wrap(&text, MAX_LINE_CHARS);
+        let mut lines = wrap(&text, MAX_LINE_CHARS);
+        if let Some(step) = step.filter(|step| states == States::InText && step.before != step.after) {
+            lines.extend(wrap(&format!("then {}", step.after), MAX_LINE_CHARS));
+        }
         let height = LINE_HEIGHT * lines.len() as u32 + STRIP_HEIGHT;
         let (middle, [from, until]) = (top + height - STRIP_HEIGHT / 2 - 2, axis.extent(operation));
         draw_row(drawing, top, height, row_class, operation);
@@ -139,13 +155,15 @@ fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], run: &Recording) {
         if let Some(step) = step {
             points.push(point);
             let class = if step.before == step.after { "quiet" } else { "strong" };
-            drawing.text(
-                WIDTH,
-                middle + 4,
-                Anchor::End,
-                class,
-                &truncate_chars(&step.after, MAX_VALUE_CHARS),
-            );
+            if states == States::InColumn {
+                drawing.text(
+                    WIDTH,
+                    middle + 4,
+                    Anchor::End,
+                    class,
+                    &truncate_chars(&step.after, MAX_VALUE_CHARS),
+                );
+            }
         } else if *role == Role::Offending {
             misfit = Some(point);
         }

@@ -1,18 +1,15 @@
 //! The evidence for a key that is not linearizable: the operations in conflict, and the end of the longest legal order.
 
-use std::collections::BTreeSet;
-
 use super::keys::KeyHistory;
 use super::register::{Linearization, NULL, longest_order, search};
 use super::{Request, Response};
 use crate::base::sort::ColdSort as _;
 use crate::workload::evidence::{LinearizabilityProof, OrderStep, Proof};
+use crate::workload::linearizability::select_shown;
 use crate::workload::{Citation, Entry, HistoryIndex, Outcome};
 
-/// Maximum number of steps at the end of the order that a proof shows, besides those of the conflict.
-const MAX_SHOWN_STEPS: usize = 12;
-/// Maximum number of operations outside the order that a proof shows, besides those of the conflict.
-const MAX_SHOWN_UNPLACED: usize = 8;
+/// Maximum number of rejected updates that the evidence cites.
+const MAX_CITED_REJECTIONS: usize = 8;
 /// Maximum number of steps of the search that checks whether a violation depends on later rejections.
 const MAX_RECHECK_STEPS: u64 = 100_000;
 
@@ -64,7 +61,7 @@ fn decisive_rejections(
     // The number of rejections that must be known is the first index from which on the remaining ones explain nothing.
     let starts: Vec<usize> = (0..late.len()).collect();
     late.truncate(starts.partition_point(|start| is_legal_if_open(&late[*start..])));
-    late.iter().rev().take(MAX_SHOWN_UNPLACED).map(|entry| entry.invoked).collect()
+    late.iter().rev().take(MAX_CITED_REJECTIONS).map(|entry| entry.invoked).collect()
 }
 
 /// Returns the proof without its operations, and their invocations.
@@ -74,12 +71,7 @@ fn prove(
     conflict: &[usize],
 ) -> (LinearizabilityProof, Vec<HistoryIndex>) {
     let (ops, order) = (&history.ops, longest_order(&history.ops));
-    let mut shown: BTreeSet<usize> = conflict.iter().copied().chain([failing_op]).collect();
-    shown.extend(order.iter().rev().take(MAX_SHOWN_STEPS));
-    let placed: BTreeSet<usize> = order.iter().copied().collect();
-    let is_unplaced = |op: &usize| Some(ops[*op].invoked) < ops[failing_op].ended && !placed.contains(op);
-    shown.extend((0..ops.len()).rev().filter(is_unplaced).take(MAX_SHOWN_UNPLACED));
-    let shown: Vec<usize> = shown.into_iter().collect();
+    let shown = select_shown(ops, &order, failing_op, conflict);
     let (mut steps, mut value, mut skipped) = (Vec::new(), NULL, 0);
     for op in order {
         let before = value;
@@ -93,6 +85,7 @@ fn prove(
     }
     let proof = LinearizabilityProof {
         key: history.key.clone(),
+        is_of_model: false,
         operations: Vec::new(),
         order: steps,
         misfit: shown.partition_point(|op| *op < failing_op),

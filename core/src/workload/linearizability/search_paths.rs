@@ -1,4 +1,4 @@
-//! The best search paths to a state, as a Pareto frontier. This module knows no register.
+//! The best search paths to a state, as a Pareto frontier. This module knows no object.
 //!
 //! Path A *dominates* path B if A has placed a superset of B's reads, and has used a subset of B's optional updates. Every continuation of
 //! B is then also possible from A.
@@ -8,7 +8,7 @@ use crate::base::bit_set::BitSet;
 /// A set of pending operations. Each pending operation has a *slot*, which is the index of its bit.
 pub(super) type SlotSet = BitSet;
 
-/// The choices by which two search paths to the same register state can differ.
+/// The choices by which two search paths to the same state can differ.
 #[derive(Clone, Debug)]
 pub(super) struct SearchPath {
     /// Slots of the pending read-only operations that are already linearized.

@@ -1,0 +1,497 @@
+//! Linearizability checker for one object, such as a register or a model: searches for a valid order of the
+//! operations.
+//!
+//! In a valid order, every operation takes effect at one point between its invocation and its end (Herlihy
+//! and Wing, "Linearizability", 1990). The search is that of Wing and Gong ("Testing and verifying concurrent
+//! objects", 1993), with Lowe's cache of visited states and his just-in-time linearization ("Testing for
+//! linearizability", 2017): operations are only placed in the order when the end of an operation requires it.
+//! This module knows no client, no node and no JSON.
+//!
+//! An operation is *pending* between its invocation and its end, and *placed* once it is in the order. Each
+//! pending operation has a *slot*, a small index that is reused after its end, so that sets of pending
+//! operations are small bit sets.
+
+use crate::base::hash::IndexMap;
+
+mod agenda;
+mod longest_order;
+mod search_paths;
+
+pub(super) use agenda::{Agenda, FairAgenda};
+use longest_order::{Order, OrderLog};
+pub(super) use longest_order::{longest_order, select_shown};
+use search_paths::{ParetoFrontier, SearchPath, SlotSet};
+
+/// Minimum number of ends that the search can go back. It forgets older states and choices, so its memory
+/// does not grow with the history.
+const REMEMBERED_ENDS: usize = 10_000;
+/// Maximum number of pending operations, summed over all ends: a constant, and a number for each operation.
+/// Each takes up to 48 bytes.
+const MAX_PENDING: usize = 16_000_000;
+const MAX_PENDING_PER_OP: usize = 64;
+
+/// The value of an object before the first operation.
+pub(super) const INITIAL: u32 = 0;
+
+/// The sequential specification of an object whose values are interned ids. The provided methods only guide
+/// and prune the search.
+pub(super) trait Object {
+    /// A request together with its response, if that is known.
+    type Action: Copy + Ord;
+    type Agenda: Agenda;
+
+    /// Returns the value after the operation, or `None` if it is impossible while the object holds `value`.
+    fn apply(&self, action: Self::Action, value: u32) -> Option<u32>;
+
+    /// Returns whether the operation changes no value.
+    fn is_read_only(action: Self::Action) -> bool;
+
+    /// Returns the value that the object must hold before the operation, if it is known that only one will
+    /// do.
+    fn required_value(_action: Self::Action) -> Option<u32> {
+        None
+    }
+
+    /// Returns the route of the operation with this index. Operations with the same route usually take effect
+    /// in the order of their invocations, so other orders are [detours](Agenda::DEFERS_DETOURS).
+    fn route_of(&self, _op: usize) -> Option<u32> {
+        None
+    }
+
+    /// Removes the groups that can explain no response.
+    fn prune_unended(_ops: &[Op<Self::Action>], _groups: &mut Vec<UnendedOps<Self::Action>>) {}
+
+    /// Returns the values for which it is worth placing an update that need never take effect. `None` stands
+    /// for all.
+    fn useful_values(_choices: &Choices<'_, Self::Action>) -> Option<Vec<u32>> {
+        None
+    }
+
+    /// Returns whether `next`, a successor of a node with the value `previous`, cannot lead to a valid order.
+    fn is_dead_end(&self, _previous: u32, _next: &SearchNode, _end: &OpEnd<Self::Action>) -> bool {
+        false
+    }
+
+    /// Returns the work of [`apply`](Object::apply) since the last call, in steps of the search.
+    fn take_steps(&self) -> u64 {
+        0
+    }
+}
+
+/// Whether an operation took effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Certainty {
+    /// The operation certainly took effect.
+    Definite,
+    /// It is unknown whether the operation took effect.
+    Indeterminate,
+}
+
+/// An operation on the object. Times are positions in the history, so no two are equal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Op<A> {
+    pub(super) action: A,
+    pub(super) invoked: u64,
+    /// History index of the completion. `None` for an indeterminate operation that may take effect at any
+    /// later time.
+    pub(super) ended: Option<u64>,
+    pub(super) certainty: Certainty,
+}
+
+/// Result of a search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Linearization {
+    /// The history is linearizable, and leaves this value in the object.
+    Valid(u32),
+    /// The history is not linearizable up to the end of the operation with this index.
+    Invalid(usize),
+    /// The search hit its step limit. The field is the index of the last operation whose end the search
+    /// reached.
+    GaveUp(usize),
+}
+
+/// Searches for a linearization. It has a budget of `max_steps` steps, of a few hundred bytes each. Progress
+/// refills the budget: completely within [`REMEMBERED_ENDS`] ends.
+///
+/// The search visits the ends of the operations in time order. To pass an end, it must have placed that
+/// operation in the order.
+pub(super) fn search<O: Object>(object: &O, ops: &[Op<O::Action>], max_steps: u64) -> Linearization {
+    search_with_log(object, ops, max_steps, None)
+}
+
+fn search_with_log<O: Object>(
+    object: &O,
+    ops: &[Op<O::Action>],
+    max_steps: u64,
+    mut log: Option<&mut OrderLog>,
+) -> Linearization {
+    let (ends, slot_count) = match op_ends(object, ops) {
+        Ok(ends) => ends,
+        Err(TooConcurrent { op }) => return Linearization::GaveUp(op),
+    };
+    let unended = unended_ops::<O>(ops);
+    let mut successors = vec![SearchNode::initial(slot_count, unended.len())];
+    let mut agenda = O::Agenda::default();
+    agenda.add(&mut successors);
+
+    let mut visited: IndexMap<(usize, ObjectState), ParetoFrontier> = IndexMap::default();
+    let (mut budget, mut furthest_end, mut is_exhaustive) = (max_steps, 0, true);
+    while let Some(mut node) = agenda.take_next() {
+        let Some(end) = ends.get(node.next_end) else { return Linearization::Valid(node.state.value) };
+        if node.next_end > furthest_end {
+            furthest_end = node.next_end;
+            budget = max_steps.min(budget.saturating_add(max_steps / REMEMBERED_ENDS as u64));
+            if furthest_end.is_multiple_of(REMEMBERED_ENDS) {
+                let oldest = furthest_end - REMEMBERED_ENDS;
+                visited.retain(|(end, _), _| *end >= oldest);
+                is_exhaustive &= agenda.forget_before(oldest) == 0;
+            }
+        }
+
+        // Linearize matching reads at once: they change nothing, so this never rules out a solution.
+        for (slot, action) in &end.pending_reads {
+            if !node.path.placed_reads.contains(*slot) && object.apply(*action, node.state.value).is_some() {
+                node.path.placed_reads.insert(*slot);
+                if let Some(log) = &mut log {
+                    log.add_read(&mut node, *slot);
+                }
+            }
+        }
+        if let Some(log) = &mut log {
+            log.keep_if_best(&node);
+        }
+
+        let mut steps = 1 + object.take_steps() + agenda.take_steps();
+        let mut is_new = true;
+        if !node.is_deferred {
+            let insertion = visited.entry((node.next_end, node.state.clone())).or_default().add(&node.path);
+            steps += insertion.comparisons;
+            is_new = insertion.is_new;
+        }
+        let Some(rest) = budget.checked_sub(steps) else {
+            return Linearization::GaveUp(ends[furthest_end].op);
+        };
+        budget = rest;
+        if !is_new {
+            continue;
+        }
+
+        let previous = node.state.value;
+        let logged = log.as_mut().map(|log| (log, node.clone()));
+        end.push_successors(object, &unended, node, &mut successors);
+        successors.retain(|next| !object.is_dead_end(previous, next, end));
+        if let Some((log, node)) = logged {
+            successors.iter_mut().for_each(|next| log.add_update(&node, next, end, &unended));
+        }
+        agenda.add(&mut successors);
+    }
+    let op = ends[furthest_end].op;
+    if is_exhaustive { Linearization::Invalid(op) } else { Linearization::GaveUp(op) }
+}
+
+/// The object's value, and the slots of the pending definite updates that are already linearized.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct ObjectState {
+    pub(super) value: u32,
+    placed_updates: SlotSet,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct SearchNode {
+    /// Index of the next [`OpEnd`] to process.
+    next_end: usize,
+    pub(super) state: ObjectState,
+    path: SearchPath,
+    /// Whether the node has been visited, and only its detours are left to try.
+    is_deferred: bool,
+    /// Number of detours on the way to this node.
+    detour_count: u32,
+    /// Empty unless the search has an [`OrderLog`].
+    order: Order,
+}
+
+impl SearchNode {
+    /// Returns the node before the first end. `group_count` is the number of [`UnendedOps`].
+    fn initial(slot_count: usize, group_count: usize) -> SearchNode {
+        let no_slots = SlotSet::with_capacity(slot_count);
+        let state = ObjectState { value: INITIAL, placed_updates: no_slots.clone() };
+        let used_unended = vec![0; group_count].into();
+        let path = SearchPath { placed_reads: no_slots.clone(), used_updates: no_slots, used_unended };
+        SearchNode { next_end: 0, state, path, is_deferred: false, detour_count: 0, order: Order::default() }
+    }
+
+    /// Returns whether the pending update in `slot` is already linearized.
+    pub(super) fn has_placed_update(&self, slot: usize) -> bool {
+        self.state.placed_updates.contains(slot) || self.path.used_updates.contains(slot)
+    }
+
+    fn has_placed(&self, slot: usize) -> bool {
+        self.has_placed_update(slot) || self.path.placed_reads.contains(slot)
+    }
+
+    fn with_value(&self, value: u32) -> SearchNode {
+        let mut next = self.clone();
+        next.state.value = value;
+        next.is_deferred = false;
+        next
+    }
+}
+
+/// Operations with the same action that never completed. Each may take effect at any time after its
+/// invocation, or never.
+pub(super) struct UnendedOps<A> {
+    pub(super) action: A,
+    /// History index of each invocation, ascending.
+    invoked: Vec<u64>,
+}
+
+/// A pending operation that changes the object. Sorts definite before indeterminate operations, then by
+/// completion.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct PendingUpdate<A> {
+    pub(super) certainty: Certainty,
+    ended: u64,
+    pub(super) action: A,
+    /// The index of this operation in each [`SlotSet`].
+    pub(super) slot: usize,
+    /// The slot of the pending operation that was invoked last before this one on its route.
+    previous: Option<u32>,
+}
+
+/// The completion of an operation: the last point at which it can be linearized.
+pub(super) struct OpEnd<A> {
+    /// Index of the operation that ends.
+    op: usize,
+    pub(super) time: u64,
+    slot: usize,
+    certainty: Certainty,
+    /// Value that the operation must read.
+    required_value: Option<u32>,
+    /// Pending read-only operations, each with its slot.
+    pending_reads: Vec<(usize, A)>,
+    /// Pending operations that change the object.
+    pub(super) updates: Vec<PendingUpdate<A>>,
+}
+
+/// The completions of all operations in time order, and the number of slots.
+type EndsAndSlots<A> = (Vec<OpEnd<A>>, usize);
+
+/// So many operations overlap that the ends up to that of `op` exceed [`MAX_PENDING`].
+struct TooConcurrent {
+    op: usize,
+}
+
+/// Lists the ends. Each operation takes a free slot when it is invoked, and releases the slot when it ends.
+fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<O::Action>, TooConcurrent> {
+    let mut events = Vec::with_capacity(2 * ops.len());
+    for (index, op) in ops.iter().enumerate() {
+        if let Some(ended) = op.ended {
+            events.extend([(op.invoked, index, false), (ended, index, true)]);
+        }
+    }
+    events.sort_unstable();
+    let (mut pending, mut ends): (Vec<Option<usize>>, Vec<_>) = (Vec::new(), Vec::new());
+    let mut room = MAX_PENDING + MAX_PENDING_PER_OP * ops.len();
+    for (time, op, is_end) in events {
+        room = room.checked_sub(pending.len() / 2).ok_or(TooConcurrent { op })?;
+        if !is_end {
+            match pending.iter_mut().find(|slot| slot.is_none()) {
+                Some(slot) => *slot = Some(op),
+                None => pending.push(Some(op)),
+            }
+            continue;
+        }
+        let slot = pending.iter().position(|pending| *pending == Some(op));
+        let slot = slot.expect("every operation that ends has begun");
+        ends.push(OpEnd::new(object, ops, time, slot, &pending));
+        pending[slot] = None;
+    }
+    Ok((ends, pending.len()))
+}
+
+/// Returns for each slot that of the previous pending operation on its route. Empty if there are no routes.
+fn link_routes<O: Object>(object: &O, ops: &[Op<O::Action>], pending: &[Option<usize>]) -> Vec<Option<u32>> {
+    let to_place =
+        |(slot, op): (usize, &Option<usize>)| Some((object.route_of((*op)?)?, ops[(*op)?].invoked, slot));
+    let mut places: Vec<_> = pending.iter().enumerate().filter_map(to_place).collect();
+    places.sort_unstable();
+
+    let mut previous = if places.is_empty() { Vec::new() } else { vec![None; pending.len()] };
+    for ((route, _, slot), (next_route, _, next_slot)) in places.iter().zip(places.iter().skip(1)) {
+        previous[*next_slot] = (route == next_route).then_some(*slot as u32);
+    }
+    previous
+}
+
+impl<A: Copy + Ord> OpEnd<A> {
+    /// Creates the end of the operation in `slot`. `pending` maps each slot to an index into `ops`, or to
+    /// `None` if it is free.
+    fn new<O: Object<Action = A>>(
+        object: &O,
+        ops: &[Op<A>],
+        time: u64,
+        slot: usize,
+        pending: &[Option<usize>],
+    ) -> Self {
+        let previous = link_routes(object, ops, pending);
+        let (mut pending_reads, mut updates) = (Vec::new(), Vec::new());
+        for (slot, index) in pending.iter().enumerate() {
+            let op = index.map(|index| ops[index]);
+            let Some(Op { action, certainty, ended: Some(ended), .. }) = op else { continue };
+            if O::is_read_only(action) {
+                pending_reads.push((slot, action));
+            } else {
+                updates.push(PendingUpdate {
+                    certainty,
+                    ended,
+                    action,
+                    slot,
+                    previous: previous.get(slot).copied().flatten(),
+                });
+            }
+        }
+        updates.sort_unstable();
+        let op = pending[slot].expect("the slot contains the operation that ends");
+        let Op { action, certainty, .. } = ops[op];
+        OpEnd { op, time, slot, certainty, required_value: O::required_value(action), pending_reads, updates }
+    }
+
+    /// Pushes the successors of `node` onto the empty `stack`, the most promising on top.
+    fn push_successors<O: Object<Action = A>>(
+        &self,
+        object: &O,
+        unended: &[UnendedOps<A>],
+        node: SearchNode,
+        stack: &mut Vec<SearchNode>,
+    ) {
+        let is_placed = node.has_placed(self.slot);
+        if !is_placed {
+            self.push_placements(object, unended, &node, stack);
+            // The top of the stack is tried first. Reversing puts definite updates above indeterminate ones.
+            // The stable sort then moves the states that hold this operation's required value to the very
+            // top.
+            stack.reverse();
+            stack.sort_by_key(|node| Some(node.state.value) == self.required_value);
+        }
+        // Move on to the next end and free the slot. An indeterminate operation may end without having taken
+        // effect.
+        if !node.is_deferred && (is_placed || self.certainty == Certainty::Indeterminate) {
+            let mut next = SearchNode { next_end: node.next_end + 1, ..node };
+            next.state.placed_updates.remove(self.slot);
+            next.path.placed_reads.remove(self.slot);
+            next.path.used_updates.remove(self.slot);
+            stack.push(next);
+        }
+    }
+
+    /// Pushes one successor of `node` for each update that can be linearized next. An update that need never
+    /// take effect is tried only if it changes the value to a [useful](Object::useful_values) one.
+    fn push_placements<O: Object<Action = A>>(
+        &self,
+        object: &O,
+        unended: &[UnendedOps<A>],
+        node: &SearchNode,
+        stack: &mut Vec<SearchNode>,
+    ) {
+        let current = node.state.value;
+        let unplaced: Vec<_> =
+            self.updates.iter().filter(|update| !node.has_placed_update(update.slot)).collect();
+        let available = self.available_unended(unended, &node.path);
+        let useful = O::useful_values(&Choices { end: self, node, unplaced: &unplaced, unended: &available });
+        let is_useful =
+            |value: u32| value != current && useful.as_ref().is_none_or(|useful| useful.contains(&value));
+        let mut has_detours = !available.is_empty();
+        for (index, update) in unplaced.iter().enumerate() {
+            let is_detour = update.slot != self.slot
+                && update.previous.is_some_and(|slot| !node.has_placed(slot as usize));
+            has_detours |= is_detour;
+            if O::Agenda::DEFERS_DETOURS && is_detour != node.is_deferred {
+                continue;
+            }
+            let PendingUpdate { action, certainty, slot, .. } = **update;
+            let Some(value) = object.apply(action, current) else { continue };
+            // Of equal updates, try only the one that ends first: the others can still be placed later.
+            let is_equal =
+                |earlier: &&PendingUpdate<A>| (earlier.action, earlier.certainty) == (action, certainty);
+            if (!O::Agenda::DEFERS_DETOURS || is_detour) && unplaced[..index].iter().any(is_equal) {
+                continue;
+            }
+            if self.is_always_tried(update) || is_useful(value) {
+                let mut next = node.with_value(value);
+                match certainty {
+                    Certainty::Definite => _ = next.state.placed_updates.insert(slot),
+                    Certainty::Indeterminate => _ = next.path.used_updates.insert(slot),
+                }
+                stack.push(next);
+            }
+        }
+        if O::Agenda::DEFERS_DETOURS && !node.is_deferred && has_detours {
+            stack.push(SearchNode { is_deferred: true, detour_count: node.detour_count + 1, ..node.clone() });
+            return;
+        }
+        for (group, action) in available {
+            let Some(value) = object.apply(action, current) else { continue };
+            // A pending update with the same action takes precedence over an operation that never completed.
+            if is_useful(value) && unplaced.iter().all(|update| update.action != action) {
+                let mut next = node.with_value(value);
+                next.path.used_unended[group] += 1;
+                stack.push(next);
+            }
+        }
+    }
+
+    /// Returns whether `update` is definite or ends here. Such an update is tried whether or not an operation
+    /// needs its value.
+    pub(super) fn is_always_tried(&self, update: &PendingUpdate<A>) -> bool {
+        update.certainty == Certainty::Definite || update.slot == self.slot
+    }
+
+    /// Returns `(index, action)` for each group with an operation that was invoked before this end and that
+    /// `path` has not used.
+    fn available_unended(&self, groups: &[UnendedOps<A>], path: &SearchPath) -> Vec<(usize, A)> {
+        let mut available = Vec::new();
+        for (index, group) in groups.iter().enumerate() {
+            let next_invoked = group.invoked.get(path.used_unended[index] as usize);
+            if next_invoked.is_some_and(|invoked| *invoked < self.time) {
+                available.push((index, group.action));
+            }
+        }
+        available
+    }
+}
+
+/// The updates that a node can place next.
+pub(super) struct Choices<'a, A> {
+    pub(super) end: &'a OpEnd<A>,
+    pub(super) node: &'a SearchNode,
+    pub(super) unplaced: &'a [&'a PendingUpdate<A>],
+    /// The available updates that never completed, each with the index of its group.
+    pub(super) unended: &'a [(usize, A)],
+}
+
+impl<A: Copy> Choices<'_, A> {
+    /// Returns the pending read-only operations that the node has not linearized.
+    pub(super) fn unplaced_reads(&self) -> impl Iterator<Item = A> {
+        let reads =
+            self.end.pending_reads.iter().filter(|(slot, _)| !self.node.path.placed_reads.contains(*slot));
+        reads.map(|(_, action)| *action)
+    }
+}
+
+/// Groups the updates that never completed by their action. Keeps only the groups that can explain a
+/// response.
+fn unended_ops<O: Object>(ops: &[Op<O::Action>]) -> Vec<UnendedOps<O::Action>> {
+    let mut updates: Vec<_> =
+        ops.iter().filter(|op| op.ended.is_none() && !O::is_read_only(op.action)).collect();
+    updates.sort_by_key(|op| (op.action, op.invoked));
+    if updates.is_empty() {
+        return Vec::new();
+    }
+    let mut groups = Vec::new();
+    for group in updates.chunk_by(|a, b| a.action == b.action) {
+        let action = group[0].action;
+        groups.push(UnendedOps { action, invoked: group.iter().map(|op| op.invoked).collect() });
+    }
+    O::prune_unended(ops, &mut groups);
+    groups
+}

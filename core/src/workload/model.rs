@@ -1,0 +1,104 @@
+//! Clients send the requests of your own [`Model`], and the cluster must answer like one copy of it.
+//!
+//! A node says `type Workload = Linearizable<MyModel>`. The checker is that of [`lin_kv`](super::lin_kv).
+//! `docs/guides/models.md` has a complete example.
+
+use super::lin_kv::LinKv;
+use super::load::Load;
+use super::recovery::RecoveryPlan;
+use super::{
+    EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Workload,
+};
+use crate::base::hash::{IndexSet, hash_of};
+use crate::base::id::Members;
+use crate::base::rng::Key;
+use crate::base::value::Value;
+use crate::node::wire::check_round_trip;
+
+mod judge;
+mod machine;
+mod violation;
+
+pub use rumormill_node::workload::model::{Linearizable, Model};
+
+/// Number of requests that are drawn to find out what a model's requests look like.
+const SAMPLE_SIZE: usize = 100;
+/// Maximum number of different reads in the check of recovery.
+const MAX_RECOVERY_READS: usize = 16;
+
+impl<M: Model> Workload for Linearizable<M> {
+    const NAME: &'static str = M::NAME;
+    const ABOUT: &'static str =
+        "clients send the requests of a model; the cluster must answer like one copy of it";
+    const METRICS: &'static [Figure] = judge::METRICS;
+    const SURVIVES: &'static [FaultClass] = LinKv::SURVIVES;
+    type Config = Load;
+    type Witness = ();
+    type Figures = ();
+
+    fn problem(load: &Load) -> Option<(&'static str, String)> {
+        // A request that has no JSON body could not be written to a scenario, and so not be shrunk.
+        let unwritable = draw_sample::<M>(0).find_map(|request| check_round_trip(&request).err());
+        load.validation_error().or_else(|| Some(("requests", unwritable?.to_string())))
+    }
+
+    fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<M::Request>> {
+        load.draw(members, clients, key, |rng| {
+            let request = M::draw(rng);
+            let effect = if M::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
+            (request, effect)
+        })
+    }
+
+    fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<M::Request, M::Response>> {
+        let requests = history.iter().rev().map(|entry| entry.request.clone()).chain(draw_sample::<M>(0));
+        let mut seen = IndexSet::default();
+        let reads = requests.filter(|request| M::is_read(request) && seen.insert(hash_of(request)));
+        let mut plan =
+            RecoveryPlan { reads: reads.take(MAX_RECOVERY_READS).collect(), ..RecoveryPlan::default() };
+
+        let is_update = |request: &M::Request| !M::is_read(request);
+        if let Some(entry) = history.iter().find(|entry| is_update(&entry.request)) {
+            let known = entry.request.clone();
+            plan.write = Some(Box::new(move |attempt| {
+                draw_sample::<M>(attempt as u64).find(is_update).unwrap_or_else(|| known.clone())
+            }));
+            plan.read_back = plan.reads.first().cloned();
+        }
+        Some(plan)
+    }
+
+    fn is_read(request: &M::Request) -> bool {
+        M::is_read(request)
+    }
+
+    /// Only the model says which response is right.
+    fn answers(_: &M::Request, _: &M::Response) -> bool {
+        true
+    }
+
+    fn keys(request: &M::Request) -> Vec<Value> {
+        Vec::from_iter(M::key(request))
+    }
+
+    fn ignores_late_response(_: ReadOrWrite) -> bool {
+        true
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        LinKv::synopsis(run)
+    }
+
+    fn witness(_: &Members) {}
+
+    fn judge(history: &[EntryOf<Self>], (): &(), context: &RunContext<'_>) -> Judged<()> {
+        let entries: Vec<_> = history.iter().map(machine::ModelEntry::new::<M>).collect();
+        judge::judge(&entries, machine::start::<M>, context)
+    }
+}
+
+/// Draws requests that depend only on `number`.
+fn draw_sample<M: Model>(number: u64) -> impl Iterator<Item = M::Request> {
+    let mut stream = Key::new(number, "sample").stream();
+    (0..SAMPLE_SIZE).map(move |_| M::draw(&mut stream))
+}

@@ -1,0 +1,198 @@
+//! A model and its history without their types, as an object for the linearizability checker. So the search
+//! is compiled only once.
+
+use std::cell::{Cell, RefCell};
+use std::hash::Hasher;
+
+use super::Model;
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::NodeId;
+use crate::base::value::Value;
+use crate::node::wire::Payload;
+use crate::workload::linearizability::{Certainty, FairAgenda, Object, Op};
+use crate::workload::{Entry, HistoryIndex, Outcome, Reason};
+
+/// Number of bytes of a state whose copy counts as one step of the search. Large states must not exhaust the
+/// memory.
+const BYTES_PER_STEP: u64 = 128;
+
+/// An operation of the history.
+#[derive(Clone)]
+pub(super) struct ModelEntry<'a> {
+    pub(super) node: NodeId,
+    pub(super) request: &'a dyn Payload,
+    pub(super) response: Option<&'a dyn Payload>,
+    /// Why the operation certainly had no effect.
+    pub(super) failure: Option<&'a Reason>,
+    pub(super) is_read: bool,
+    pub(super) key: Option<Value>,
+    pub(super) invoked: HistoryIndex,
+    pub(super) completed: HistoryIndex,
+}
+
+impl<'a> ModelEntry<'a> {
+    pub(super) fn new<M: Model>(entry: &'a Entry<M::Request, M::Response>) -> ModelEntry<'a> {
+        ModelEntry {
+            node: entry.node,
+            request: &entry.request,
+            response: if let Outcome::Ok(response) = &entry.outcome { Some(response) } else { None },
+            failure: if let Outcome::Fail(reason) = &entry.outcome { Some(reason) } else { None },
+            is_read: M::is_read(&entry.request),
+            key: M::key(&entry.request),
+            invoked: entry.invoked,
+            completed: entry.completed,
+        }
+    }
+
+    /// Returns whether this is an update that may or may not have taken effect.
+    pub(super) fn is_indeterminate(&self) -> bool {
+        !self.is_read && self.response.is_none() && self.failure.is_none()
+    }
+}
+
+/// The states of a model that a search has met, by their ids.
+pub(super) trait Machine {
+    /// Returns the state after an operation, or `None` if the model gives another response.
+    fn apply(&mut self, state: u32, entry: &ModelEntry<'_>) -> Option<u32>;
+
+    /// Returns the response of the model.
+    fn respond(&self, state: u32, request: &dyn Payload) -> Box<dyn Payload>;
+
+    fn describe(&self, state: u32) -> String;
+
+    fn count_bytes(&self, state: u32) -> u64;
+}
+
+/// A function that returns a machine with only the initial state.
+pub(super) type Start = fn() -> Box<dyn Machine>;
+
+pub(super) fn start<M: Model>() -> Box<dyn Machine> {
+    Box::new(IndexSet::from_iter([M::default()]))
+}
+
+impl<M: Model> Machine for IndexSet<M> {
+    fn apply(&mut self, state: u32, entry: &ModelEntry<'_>) -> Option<u32> {
+        let before = &self[state as usize];
+        let mut after = before.clone();
+        let response = after.apply(downcast(entry.request));
+        assert!(
+            !entry.is_read || after == *before,
+            "`is_read` is true for {:?}, but `apply` changes the state",
+            entry.request
+        );
+
+        let is_legal = entry.response.is_none_or(|given| *downcast::<M::Response>(given) == response);
+        is_legal.then(|| self.insert_full(after).0 as u32)
+    }
+
+    fn respond(&self, state: u32, request: &dyn Payload) -> Box<dyn Payload> {
+        Box::new(self[state as usize].clone().apply(downcast(request)))
+    }
+
+    fn describe(&self, state: u32) -> String {
+        format!("{:?}", self[state as usize])
+    }
+
+    fn count_bytes(&self, state: u32) -> u64 {
+        let mut counter = ByteCounter(0);
+        self[state as usize].hash(&mut counter);
+        counter.finish()
+    }
+}
+
+fn downcast<T: 'static>(payload: &dyn Payload) -> &T {
+    payload.as_any().and_then(|payload| payload.downcast_ref()).expect("the history is that of this model")
+}
+
+/// A hasher that measures its input.
+struct ByteCounter(u64);
+
+impl Hasher for ByteCounter {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0 += bytes.len() as u64;
+    }
+
+    /// Counts the same on every platform.
+    fn write_usize(&mut self, _: usize) {
+        self.0 += 8;
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
+
+/// A request with its response, if it has one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Action {
+    /// The index of the first entry with an equal request and response.
+    entry: usize,
+    is_read: bool,
+}
+
+/// The operations on one copy of a model that change or show its state.
+pub(super) struct ModelHistory<'a> {
+    pub(super) entries: Vec<&'a ModelEntry<'a>>,
+    /// One for each entry.
+    pub(super) ops: Vec<Op<Action>>,
+    pub(super) machine: RefCell<Box<dyn Machine>>,
+    transitions: RefCell<IndexMap<(u32, Action), Option<u32>>>,
+    steps: Cell<u64>,
+}
+
+impl<'a> ModelHistory<'a> {
+    pub(super) fn new(all: &'a [ModelEntry<'a>], start: Start) -> ModelHistory<'a> {
+        let entries: Vec<_> =
+            all.iter().filter(|entry| entry.response.is_some() || entry.is_indeterminate()).collect();
+        let mut first_equals = IndexMap::default();
+        let mut ops = Vec::new();
+        for (index, entry) in entries.iter().enumerate() {
+            let bodies = (entry.request.body(), entry.response.map(Payload::body));
+            ops.push(Op {
+                action: Action {
+                    entry: *first_equals.entry(bodies).or_insert(index),
+                    is_read: entry.is_read,
+                },
+                invoked: entry.invoked.index,
+                ended: entry.response.map(|_| entry.completed.index),
+                certainty: if entry.response.is_some() {
+                    Certainty::Definite
+                } else {
+                    Certainty::Indeterminate
+                },
+            });
+        }
+        ModelHistory {
+            entries,
+            ops,
+            machine: RefCell::new(start()),
+            transitions: RefCell::default(),
+            steps: Cell::new(0),
+        }
+    }
+}
+
+impl Object for ModelHistory<'_> {
+    type Action = Action;
+    type Agenda = FairAgenda;
+
+    fn apply(&self, action: Action, state: u32) -> Option<u32> {
+        *self.transitions.borrow_mut().entry((state, action)).or_insert_with(|| {
+            let mut machine = self.machine.borrow_mut();
+            self.steps.set(self.steps.get() + 1 + machine.count_bytes(state) / BYTES_PER_STEP);
+            machine.apply(state, self.entries[action.entry])
+        })
+    }
+
+    fn is_read_only(action: Action) -> bool {
+        action.is_read
+    }
+
+    fn route_of(&self, op: usize) -> Option<u32> {
+        Some(self.entries[op].node.0)
+    }
+
+    fn take_steps(&self) -> u64 {
+        self.steps.take()
+    }
+}
