@@ -77,6 +77,8 @@
 //! | see the requests of clients and the judges of their results | [`workload`] |
 //! | run scenarios in your tests | [`run::assert_seeds_pass`], [`run`], [`scenario`] |
 //! | test that the replicas of a CRDT converge | [`workload::convergence`] |
+//! | check a cluster against a model of your own | [`workload::model`] |
+//! | have several kinds of nodes in a cluster | [`Roles`](node::Roles) |
 //! | write a workload and its judge | [`Workload`](workload::Workload) |
 //! | watch every event of a run | [`Observer`](sim::Observer) |
 //! | reduce a failing scenario | [`shrink`] |
@@ -167,7 +169,7 @@ pub mod node {
     #[doc(inline)]
     pub use rumormill_core::node::{
         Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Holds, Interface, Invariants,
-        LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, View,
+        LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles, View,
     };
 }
 
@@ -183,7 +185,7 @@ pub mod workload {
         Citation, Entry, EntryOf, EventCollector, Evidence, FaultClass, FaultPeriod, Figure, HistoryIndex,
         Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, RunFigures,
         Synopsis, Times, Verdict, Workload, broadcast, convergence, counter, echo, evidence, g_set, lin_kv,
-        membership, txn, unique_ids,
+        membership, model, txn, unique_ids,
     };
 
     /// Clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's kafka workload).

@@ -1,7 +1,7 @@
 //! What the package `rumormill` needs from this crate, but does not re-export. Nothing here is promised to users.
 
 pub use rumormill_node::internal::{
-    NodeLabels, label_of, log_queue, report_file_operation, report_stall, with_shown_labels,
+    NodeLabels, RoleLayout, label_of, log_queue, report_file_operation, report_stall, with_shown_labels,
 };
 
 use crate::base::id::NodeId;
@@ -30,6 +30,7 @@ pub use crate::run::neighbours::add_neighbours;
 pub use crate::run::recovery::{
     EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, check_recovery, check_simulation,
 };
+pub use crate::run::role_names::{show_role_names, with_role_names};
 pub use crate::run::shrink::position::SearchPosition;
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::hang::{Hang, StackDump, Wait};
@@ -40,6 +41,7 @@ pub use crate::run::summary::programs::{
 pub use crate::run::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
 };
+pub use crate::run::summary::{list_nodes_without_clients, summarize_excusing};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;

@@ -6,6 +6,7 @@ use crate::node::kernel::ThreadStall;
 use crate::node::log::LogQueue;
 pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
+pub use crate::node::roles::layout::RoleLayout;
 use crate::node::{ClusterState, Context, Node, QueuedEffect, View};
 
 /// Returns the queue to which a handler's notes go, if they are read.

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use rumormill_core::internal::{NodeLabels, SavedProgram, SystemChoices};
+use rumormill_core::internal::{NodeLabels, SavedProgram, SystemChoices, show_role_names, with_role_names};
 
 use super::output_paths::ReservedFile;
 use super::{Exit, Failure, builtin, shell_words, system_file, tested_program};
@@ -153,7 +153,7 @@ pub(super) struct LoadedScenario<'a> {
     /// The scenario with all defaults filled in.
     pub(super) scenario: Scenario,
     pub(super) document: Document,
-    /// While the scenario is loaded, reports call its nodes by the names of its system file.
+    /// While the scenario is loaded, reports call its nodes by the names of their roles.
     #[cfg_attr(not(unix), expect(dead_code, reason = "only `--exec` looks names up"))]
     pub(super) labels: NodeLabels,
     pub(super) overridden: Overridden,
@@ -354,7 +354,10 @@ fn load_with<'a>(
         document.set(assignment).map_err(Failure::bad_scenario)?;
     }
     fill_in_protocol(protocols, &mut document, saved_program.is_some() || program.is_some())?;
-    let scenario = Scenario::read(&document).map_err(|error| {
+    let named_entry =
+        document.root().find("protocol").and_then(|choice| protocols.find(choice.keys().first()?));
+    let with_names = named_entry.map(|entry| with_role_names(entry.protocol, &document));
+    let scenario = Scenario::read(with_names.as_deref().unwrap_or(&document)).map_err(|error| {
         let is_cause = |assignment: &&String| assignment.split('=').next() == Some(&error.path);
         let cause = overrides.set.iter().rfind(is_cause);
         let hint = cause.and_then(|assignment| suggest_full_key(protocols, &document, assignment));
@@ -369,6 +372,9 @@ fn load_with<'a>(
         let hint = explain_foreign_option(protocols, registry_entry.workload, &error);
         Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
+    // A program that replaces the nodes is told their ids.
+    let labels =
+        show_role_names(registry_entry.protocol, &scenario).filter(|_| program.is_none()).unwrap_or(labels);
     for (key, default) in nulls_with_defaults(&document, &scenario) {
         super::print_note(&format!("{key} cannot be switched off, so null gives its default, {default}"));
     }

@@ -1,7 +1,8 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
 use rumormill_core::internal::{
-    EndedCluster, PastFaults, Recovery, WarningKind, check_recovery, resolve_citation,
+    EndedCluster, PastFaults, Recovery, WarningKind, check_recovery, list_nodes_without_clients,
+    resolve_citation, summarize_excusing,
 };
 
 use super::sized_values::to_sized_text;
@@ -15,7 +16,7 @@ use crate::base::typed::Typed;
 use crate::base::value::{Value, ValueSizes};
 use crate::node::Data;
 use crate::node::wire::{DecodeError, Payload as _, decode};
-use crate::run::{MAX_TRACED_VALUES, Summary, summarize};
+use crate::run::{MAX_TRACED_VALUES, Summary};
 use crate::scenario::Scenario;
 use crate::scenario::draw::ClientSchedule;
 use crate::sim::Setup;
@@ -195,7 +196,16 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let mut collector = W::witness(&observed.members);
         collector.leave_out(&scenario.permanently_down());
         observed.observations.replay(&mut collector);
-        let summary = summarize::<W>(&config, &history, &collector, &run_context, observed.counters, None);
+        let unused = list_nodes_without_clients(scenario, &Default::default());
+        let summary = summarize_excusing::<W>(
+            unused,
+            &config,
+            &history,
+            &collector,
+            &run_context,
+            observed.counters,
+            None,
+        );
         let Observed { faults, cut_by, ended, observations, .. } = observed;
         Summary { faults, cut_by, ended, idle: observations.idle(), ..summary }
     }

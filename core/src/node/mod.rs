@@ -8,7 +8,7 @@ pub(crate) mod unsent;
 
 pub use rumormill_node::node::{
     Call, Context, Data, Durability, Effect, ErrorCode, EventOf, Holds, Interface, Invariants, LogLine, Node,
-    Rejection, RequestOf, ResponseOf, View, library, solo,
+    Rejection, RequestOf, ResponseOf, Role, Roles, View, library, solo,
 };
 #[doc(hidden)]
 pub use rumormill_node::node::{

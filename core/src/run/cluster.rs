@@ -92,6 +92,8 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     /// Whether an invariant or the judge failed, as opposed to an assertion of the test.
     run_failed: Cell<bool>,
     log: LogQueue,
+    /// Keeps the names of the roles in use.
+    _names: Option<rumormill_node::internal::NodeLabels>,
 }
 
 type Condition<N> = Box<dyn Fn(&Cluster<N>) -> bool>;

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use rumormill_node::internal::RoleLayout;
+
 use super::{RepeatedRuns, Summary};
 use crate::base::rng::Reseed;
 use crate::base::value::Value;
 use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::{ExplicitOperation, Scenario};
+use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
 use crate::sim::reactive::steering::Steering;
 use crate::sim::{Observer, WhenBusy};
@@ -33,6 +35,13 @@ pub trait Protocol: Sync {
     /// Returns the scenario with all that only the commands of a system file can draw, or `None` if there is no such file.
     #[doc(hidden)]
     fn resolve(&self, _scenario: &Scenario) -> Option<Scenario> {
+        None
+    }
+
+    /// Returns the roles of the nodes with these settings. `None` if there are none, or if the settings are
+    /// invalid.
+    #[doc(hidden)]
+    fn role_layout(&self, _protocol: &Choice) -> Option<RoleLayout> {
         None
     }
 

@@ -21,6 +21,7 @@ pub(crate) mod neighbours;
 mod panics;
 pub(crate) mod recovery;
 mod repeated_runs;
+pub(crate) mod role_names;
 #[doc(hidden)]
 pub mod shrink;
 mod snapshot_cache;
@@ -65,7 +66,7 @@ pub const MAX_TRACED_VALUES: usize = 50;
 /// The first invalid value, with its position.
 pub fn read(protocol: &dyn Protocol, name: &str, text: &str) -> Result<Scenario, ScenarioError> {
     let document = Document::parse(name, text)?;
-    protocol.in_full(&Scenario::read(&document)?, &document)
+    protocol.in_full(&Scenario::read(&role_names::with_role_names(protocol, &document))?, &document)
 }
 
 /// Runs and judges a scenario. If values were lost, runs it again to trace what happened to the first [`MAX_TRACED_VALUES`] of them.
@@ -74,6 +75,7 @@ pub fn run_with_stories(
     scenario: &Scenario,
     observer: Option<&mut dyn Observer>,
 ) -> Summary {
+    let _names = role_names::show_role_names(protocol, scenario);
     let summary = match observer {
         Some(observer) if scenario.reacts() => {
             let summary = protocol.run(scenario, None, None);

@@ -96,7 +96,10 @@ impl PastFaults {
         let is_lossy = losses.any(|loss| loss != Chance::NEVER) || network.has_send_limits();
         let wiped_count = self.members.iter().filter(|node| self.is_wiped(*node)).count();
         let node_count = self.members.present_count() as usize;
+        let is_half_wiped =
+            |role: &Vec<NodeId>| 2 * role.iter().filter(|node| self.is_wiped(**node)).count() >= role.len();
         self.faults.iter().any(is_permanent)
+            || scenario.members_by_role().iter().any(is_half_wiped)
             || (node_count > 1 && (is_lossy || 2 * wiped_count >= node_count))
     }
 

@@ -1,13 +1,14 @@
 //! Builds the summary of a run from its history, its counters and the judge's verdict. Simulated and real runs share this code.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use super::Stats;
 use super::figures::push_common_metrics;
 use super::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
+use crate::base::id::{NodeId, NodeSet};
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
@@ -21,8 +22,8 @@ use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
-    Citation, EntryOf, EventCollector as _, HistoryIndex, Judged, Outcome, Problem, Reason, RunContext,
-    RunFigures, Synopsis, Times, Verdict, Workload, format_metric,
+    Citation, EntryOf, EventCollector as _, HistoryIndex, Judged, Outcome, Phase, Problem, Reason,
+    RunContext, RunFigures, Synopsis, Times, Verdict, Workload, format_metric,
 };
 
 mod evidence;
@@ -252,6 +253,31 @@ pub fn summarize<W: Workload>(
     counters: Counters,
     requested: Option<&[&str]>,
 ) -> Summary {
+    summarize_excusing::<W>(BTreeSet::new(), config, history, collector, run_context, counters, requested)
+}
+
+/// Returns the nodes of the scenario's groups without clients, and the `inner` ones, whose roles have none.
+pub fn list_nodes_without_clients(scenario: &Scenario, inner: &NodeSet) -> BTreeSet<NodeId> {
+    inner.iter().chain(crate::scenario::groups::nodes_without_clients(scenario)).collect()
+}
+
+/// Like [`summarize`], but the `excused` nodes need not answer the final request. If one does, its answer is
+/// judged.
+pub fn summarize_excusing<W: Workload>(
+    mut excused: BTreeSet<NodeId>,
+    config: &W::Config,
+    history: &[EntryOf<W>],
+    collector: &W::Witness,
+    run_context: &RunContext<'_>,
+    counters: Counters,
+    requested: Option<&[&str]>,
+) -> Summary {
+    for entry in
+        history.iter().filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
+    {
+        excused.remove(&entry.node);
+    }
+
     let (mut masked_history, mut wrong_answers) = (Cow::Borrowed(history), Vec::new());
     for (index, entry) in history.iter().enumerate() {
         if let Some(response) = response_of_wrong_type::<W>(entry) {
@@ -262,7 +288,8 @@ pub fn summarize<W: Workload>(
         }
     }
     let citations = CitationLog::default();
-    let fault_log = &WithCitations { faults: run_context.fault_log, citations: &citations };
+    let fault_log =
+        &WithCitations { faults: run_context.fault_log, citations: &citations, excused: &excused };
     let run_context = &RunContext { fault_log, ..run_context.clone() };
     let Judged { strict, maelstrom, problems, figures, metrics, times, rows } = match requested {
         None => W::judge_by(config, &masked_history, collector, run_context),
@@ -285,6 +312,9 @@ pub fn summarize<W: Workload>(
     };
     let (mut summary, ended) =
         (result.into_summary(run_context.members.present_count(), counters), run_context.ended);
+    if !excused.is_empty() && !history.is_empty() {
+        summary.stats.final_answers.excuse_unused(run_context);
+    }
     let citations = citations.into_citations();
     if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
         let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);

@@ -53,6 +53,7 @@ pub(super) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Ti
 
 fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> String {
     let _quiet = QuietThread::begin();
+    let _names = super::role_names::show_role_names(protocol, scenario);
     let mut timeline = Timeline::focused(focus);
     let summary = protocol.run(scenario, None, Some(&mut timeline));
     add_neighbours(protocol, scenario, &summary, &mut timeline);

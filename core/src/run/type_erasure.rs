@@ -2,16 +2,16 @@
 
 use std::borrow::Cow;
 
+use rumormill_node::internal::RoleLayout;
+
 use super::explicit;
 use std::ops::Range;
 
 use super::panics::{RunEnd, catch_node_panic};
 use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery, check_simulation};
 use super::snapshot_cache::SnapshotCache;
-use super::summary::passes;
-use super::{
-    DrawnSchedule, Judgement, METRICS, Protocol, RepeatedRuns, SnapshotUnsupported, Summary, summarize,
-};
+use super::summary::{list_nodes_without_clients, passes, summarize_excusing};
+use super::{DrawnSchedule, Judgement, METRICS, Protocol, RepeatedRuns, SnapshotUnsupported, Summary};
 use crate::base::id::Members;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
@@ -21,7 +21,7 @@ use crate::node::{EventOf, Node, Violation};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
-use crate::scenario::{ExplicitOperation, Scenario};
+use crate::scenario::{Choice, ExplicitOperation, Scenario, roles};
 use crate::sim::continuation::with_next_observer;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::FaultHistory;
@@ -47,6 +47,10 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         let Setup { operations, faults, when_busy, memory, workers, .. } = scenario.setup::<N>();
         let turns = if memory().is_some() { None } else { Some(workers) };
         DrawnSchedule { operations: explicit_operations(&operations), faults, when_busy, turns }
+    }
+
+    fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
+        roles::layout_of::<N>(protocol)
     }
 
     fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
@@ -112,6 +116,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     detail: Detail<'_>,
     mut observer: Option<&mut dyn Observer>,
 ) -> Summary {
+    let _names = scenario.show_roles::<N>();
     let plan = RunPlan::from_setup(&setup);
     let mut held = if observer.is_some() { HeldEvents::new(&setup.members) } else { HeldEvents::default() };
     let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
@@ -186,6 +191,7 @@ impl RunPlan {
     /// Returns the summary of a run, whether or not it ended normally.
     fn summary<N: Node<Workload: Workload>>(
         self,
+        scenario: &Scenario,
         load: &<N::Workload as Workload>::Config,
         sim: &JudgedSim<'_, N>,
         problem: Option<Problem>,
@@ -196,8 +202,16 @@ impl RunPlan {
         let log = sim.fault_history();
         let run_context = context(sim, &members, &log);
         let (history, collector, counters) = (sim.history(), sim.collector(), sim.counters());
-        let mut summary =
-            summarize::<N::Workload>(load, history, collector, &run_context, counters, detail.figures());
+        let unused = list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>());
+        let mut summary = summarize_excusing::<N::Workload>(
+            unused,
+            load,
+            history,
+            collector,
+            &run_context,
+            counters,
+            detail.figures(),
+        );
         summary.number_operations(|| sim.operation_indices());
         let has_no_load = || history.iter().all(|entry| entry.phase == Phase::Final);
         if summary.verdict == Verdict::Unknown && has_no_load() && N::invariants().can_fail() {
@@ -238,7 +252,7 @@ fn summarize_run<N: Node<Workload: Workload>>(
 ) -> (Summary, Recovery) {
     let FinishedRun { sim, problem, reached } = run;
     let (load, has_deviations) = (scenario.workload_config::<N::Workload>(), plan.has_deviations);
-    let mut summary = plan.summary::<N>(&load, &sim, problem, detail);
+    let mut summary = plan.summary::<N>(scenario, &load, &sim, problem, detail);
     let (mut sim, mut recovery) = (with_next_observer(sim, held.as_observer()), Recovery::default());
     if summary.verdict != Verdict::Fail {
         recovery = recover(scenario, &load, &mut sim, has_deviations);
@@ -326,6 +340,7 @@ impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
 
 impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
+        let _names = self.scenario.show_roles::<N>();
         // Bounds on bytes need an observer of the traffic.
         if !self.scenario.expect.bounds.is_empty() && self.scenario.measures_bytes() {
             return self.judge_in_full(deviations);
@@ -346,7 +361,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             return Judgement { missed, ..Judgement::PASSES };
         }
         let plan = RunPlan::from_setup(&self.setup);
-        let mut summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
+        let mut summary = plan.summary::<N>(&self.scenario, &self.load, &sim, problem, Detail::NoDigest);
         if summary.verdict != Verdict::Fail {
             recover(&self.scenario, &self.load, &mut sim, !deviations.is_empty()).judge(&mut summary);
         }
@@ -357,6 +372,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     }
 
     fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint> {
+        let _names = self.scenario.show_roles::<N>();
         let mut sim = self.sim(deviations).record_points_in(within.clone());
         // A panic is reported by the run that judges these deviations.
         _ = catch_node_panic(|| sim.run_recording());
@@ -371,6 +387,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         if is_observed || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(SnapshotUnsupported);
         }
+        let _names = self.scenario.show_roles::<N>();
         let TypedRuns { scenario, setup, load, snapshots, .. } = self;
         let mut sim = snapshots.snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), false))?;
         sim.reseed(reseed);

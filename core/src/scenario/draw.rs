@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use super::document::{Document, Raw};
 use super::{Choice, ExplicitOperation, Scenario, groups};
 use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, Members, NodeId};
+use crate::base::id::{ClientId, Members, NodeId, NodeSet};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::base::value::ValueSizes;
@@ -69,7 +69,10 @@ impl Scenario {
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
         Setup {
             memory: N::Workload::memory,
-            ..self.setup_for(parse_config(&self.protocol), self.client_schedule::<N::Workload>())
+            ..self.setup_for(
+                parse_config(&self.protocol),
+                self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>()),
+            )
         }
     }
 
@@ -86,6 +89,12 @@ impl Scenario {
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.
     #[doc(hidden)]
     pub fn client_schedule<W: Workload>(&self) -> ClientSchedule<W::Request> {
+        self.client_schedule_without::<W>(&NodeSet::default())
+    }
+
+    /// Like [`client_schedule`](Scenario::client_schedule), but the `inner` nodes get only the operations
+    /// that the file lists.
+    fn client_schedule_without<W: Workload>(&self, inner: &NodeSet) -> ClientSchedule<W::Request> {
         let load = self.workload_config::<W>();
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
@@ -100,7 +109,7 @@ impl Scenario {
             operations =
                 W::draw(&load, &Members::all(self.nodes), self.client_count(), Key::new(self.seed, "ops"));
             self.gather_batches(operations.iter_mut().map(|operation| &mut operation.at));
-            let weights = groups::ClientWeights::for_scenario(self);
+            let weights = groups::ClientWeights::for_scenario(self, inner);
             for (index, operation) in operations.iter_mut().enumerate() {
                 operation.at = operation.at + self.warmup;
                 if let Some(weights) = &weights
@@ -109,12 +118,15 @@ impl Scenario {
                     (operation.client, operation.node) = weights.draw_target(index, operation.client);
                 }
             }
+            operations.retain(|operation| !inner.contains(operation.node));
             assignment = weights.is_none().then_some(load.as_ref().workers);
         }
         operations.retain(|operation| members.contains(operation.node));
         if let Some(request) = W::final_request() {
             let (effect, phase) = (read_or_write::<W>(&request), Phase::Final);
-            for (at, client, node) in self.schedule_final_reads(&members, storm_end + self.settle) {
+            for (at, client, node) in
+                self.schedule_final_reads(&members.without(inner), storm_end + self.settle)
+            {
                 operations.push(Operation { at, client, node, request: request.clone(), effect, phase });
             }
         }

@@ -107,6 +107,16 @@ fn client_weight(groups: &[NodeGroup], group: Option<usize>) -> u64 {
     group.and_then(|index| groups[index].clients).map_or(1, u64::from)
 }
 
+/// Returns the members in groups with the weight 0.
+pub(crate) fn nodes_without_clients(scenario: &Scenario) -> Vec<NodeId> {
+    let groups = &scenario.groups;
+    if groups.iter().all(|group| group.clients != Some(0)) {
+        return Vec::new();
+    }
+    let assignment = assign_groups(groups, scenario.seed, scenario.nodes);
+    scenario.members().iter().filter(|node| client_weight(groups, assignment[node.index()]) == 0).collect()
+}
+
 /// Returns the groups with each `share` replaced by the list of nodes drawn for it. Groups that get no node are left out.
 pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
     if scenario.groups.iter().all(|group| group.share.is_none()) {
@@ -144,15 +154,15 @@ pub(super) struct ClientWeights {
 }
 
 impl ClientWeights {
-    /// Returns the weights, or `None` if all groups have the weight 1.
-    pub(super) fn for_scenario(scenario: &Scenario) -> Option<ClientWeights> {
+    /// Returns the weights, or `None` if all nodes have the weight 1. The `inner` nodes have the weight 0.
+    pub(super) fn for_scenario(scenario: &Scenario, inner: &NodeSet) -> Option<ClientWeights> {
         let groups = &scenario.groups;
-        if groups.iter().all(|group| group.clients.unwrap_or(1) == 1) {
+        if inner.is_empty() && groups.iter().all(|group| group.clients.unwrap_or(1) == 1) {
             return None;
         }
         let (mut running_totals, mut total) = (Vec::new(), 0);
-        for group in assign_groups(groups, scenario.seed, scenario.nodes) {
-            total += client_weight(groups, group);
+        for (node, group) in (0..).map(NodeId).zip(assign_groups(groups, scenario.seed, scenario.nodes)) {
+            total += if inner.contains(node) { 0 } else { client_weight(groups, group) };
             running_totals.push(total);
         }
         let key = Key::new(scenario.seed, "weights");

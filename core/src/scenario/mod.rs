@@ -36,6 +36,7 @@ pub(crate) mod names;
 pub(crate) mod needs;
 pub mod regions;
 mod rest;
+pub(crate) mod roles;
 pub(crate) mod saved_program;
 pub(crate) mod system;
 #[cfg(feature = "cli")]

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::document::Document;
+use super::roles::parse_roles;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Span;
 
@@ -35,13 +36,16 @@ pub(super) fn find_problem(names: &[String], node_count: u32) -> Option<(usize, 
 pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
     let names: Vec<String> = document.get("names").and_then(Result::ok).unwrap_or_default();
     let mut meanings = BTreeMap::new();
-    for (id, name) in (0..).zip(names).filter(|(_, name)| is_usable_name(name)) {
+    for (id, name) in (0..).zip(names.clone()).filter(|(_, name)| is_usable_name(name)) {
         meanings.insert(name, json!(format!("{:?}", NodeId(id))));
     }
     let mut document = Cow::Borrowed(document);
     if !meanings.is_empty() {
         let paths = [vec!["regions.nodes".to_owned(), "edges".to_owned()], list_operation_nodes(&document)];
         replace_names(&mut document, &paths.concat(), &|name| meanings.get(name).cloned());
+    }
+    for (role, nodes) in parse_roles(&names).into_iter().filter(|(role, _)| is_usable_name(role)) {
+        meanings.insert(role.to_owned(), json!(nodes));
     }
     for path in ["system.roles", "regions.nodes"] {
         let sets: BTreeMap<String, NodeSet> = document.get(path).and_then(Result::ok).unwrap_or_default();

@@ -39,6 +39,9 @@ impl Scenario {
         document: &Document,
     ) -> Result<Scenario, ScenarioError> {
         let mut scenario = self.with_protocol_defaults(document, fill_defaults::<N::Config>)?;
+        if let Some(layout) = super::roles::layout_of::<N>(&scenario.protocol) {
+            scenario.assign_roles(&layout).map_err(|error| document.locate_error(error))?;
+        }
         scenario.workload.config = self.read_workload::<N::Workload>(document)?;
         if let Some(error) = scenario.load_ranges_error::<N::Workload>() {
             return Err(document.locate_error(error));

@@ -4,6 +4,7 @@
 //! the judge has returned.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
 use super::evidence::Proof;
@@ -149,6 +150,8 @@ impl CitationLog {
 pub(crate) struct WithCitations<'a> {
     pub(crate) faults: &'a dyn FaultLog,
     pub(crate) citations: &'a CitationLog,
+    /// The nodes that [need no final answer](FaultLog::excuses_silence).
+    pub(crate) excused: &'a BTreeSet<NodeId>,
 }
 
 impl FaultLog for WithCitations<'_> {
@@ -162,6 +165,10 @@ impl FaultLog for WithCitations<'_> {
 
     fn forgives_loss(&self, at: Time) -> bool {
         self.faults.forgives_loss(at)
+    }
+
+    fn excuses_silence(&self, node: NodeId) -> bool {
+        self.excused.contains(&node)
     }
 
     fn citations(&self) -> Option<&CitationLog> {

@@ -57,6 +57,12 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
         false
     }
 
+    /// Returns whether a node has given no final answer, and need not, because clients never use it.
+    #[doc(hidden)]
+    fn excuses_silence(&self, _node: NodeId) -> bool {
+        false
+    }
+
     /// Returns where a judge's citations go, or `None` if the caller needs no evidence.
     #[doc(hidden)]
     fn citations(&self) -> Option<&CitationLog> {

@@ -79,9 +79,13 @@ impl<'a> RunContext<'a> {
     }
 
     /// Returns the members except the nodes that went down permanently. Only survivors must answer a final read.
+    ///
+    /// A node that clients never use is among them only if it has answered.
     pub fn survivors(&self) -> Members {
         let dead_nodes = NodeSet::from_nodes(self.permanently_down().into_iter().map(|(node, _)| node));
-        self.members.clone().without(&dead_nodes)
+        let excused =
+            NodeSet::from_nodes(self.members.iter().filter(|node| self.fault_log.excuses_silence(*node)));
+        self.members.clone().without(&dead_nodes).without(&excused)
     }
 
     /// Returns whether `node` lost its disk within the grace period after it acknowledged an operation.

@@ -30,6 +30,15 @@ impl<'a, N: Node> Context<'a, N> {
         Context { config, env, stream: None, outbox }
     }
 
+    /// Returns the context of the same input for the handler of a role, which has an outbox of its own.
+    pub(super) fn for_role<'r, R: Node<Config = N::Config>>(
+        &'r mut self,
+        outbox: &'r mut Outbox<R>,
+    ) -> Context<'r, R> {
+        outbox.inherit_from(self.outbox);
+        Context::new(self.config, self.env.reborrow(), outbox)
+    }
+
     /// Returns the protocol's settings. A node need not store them.
     pub fn config(&self) -> &'a N::Config {
         self.config

@@ -104,6 +104,18 @@ pub struct HandlerEnv<'a> {
 }
 
 impl HandlerEnv<'_> {
+    #[inline]
+    pub(super) fn reborrow(&mut self) -> HandlerEnv<'_> {
+        let earlier = match &mut self.rng.earlier {
+            EarlierInputs::Known(count) => EarlierInputs::Known(*count),
+            EarlierInputs::Lazy(counter) => EarlierInputs::Lazy(counter),
+        };
+        let RngScope { run, incarnation, source, .. } = self.rng;
+        let HandlerEnv { me, host_time, now, members, adjacency, value_sizes, .. } = *self;
+        let rng = RngScope { run, incarnation, source, earlier };
+        HandlerEnv { me, host_time, now, members, adjacency, value_sizes, rng }
+    }
+
     /// Creates the handler's random number generator.
     #[inline]
     pub(super) fn stream(&mut self) -> Stream {
@@ -167,6 +179,13 @@ impl<N: Node> Outbox<N> {
     #[doc(hidden)]
     pub fn with_log(log: &LogQueue) -> Outbox<N> {
         Outbox { notes: NoteSink(Some(log.clone())), ..Outbox::new() }
+    }
+
+    /// Copies all that the host has attached to the outbox of an outer node, for the handler of a role.
+    pub(super) fn inherit_from<M: Node>(&mut self, outer: &Outbox<M>) {
+        // The pattern names every field, so that a new one cannot be forgotten here.
+        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes } = outer;
+        self.notes = notes.clone();
     }
 
     /// Prepares the outbox for the next handler.

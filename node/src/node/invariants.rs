@@ -1,7 +1,9 @@
 //! Invariants: conditions on the states of all nodes, which hosts check while a cluster runs. This module knows no host.
 
+use std::any::Any;
 use std::fmt;
 
+use super::{Node, Role};
 use crate::base::id::{Members, NodeId};
 use crate::base::rounded::format_time;
 use crate::base::text::printable;
@@ -15,6 +17,35 @@ pub trait ClusterState<N> {
     fn members(&self) -> &Members;
     /// Returns a node, or `None` if it is down.
     fn running(&self, node: NodeId) -> Option<&N>;
+    /// Returns a running node of any role, if `N` is only a part of the cluster.
+    #[doc(hidden)]
+    fn running_in_any_role(&self, _node: NodeId) -> Option<&dyn Any> {
+        None
+    }
+}
+
+/// The part of a cluster of `N` that has the role `R`.
+struct RoleState<'a, N, R> {
+    whole: View<'a, N>,
+    as_role: fn(&N) -> Option<&R>,
+}
+
+impl<N: Node, R> ClusterState<R> for RoleState<'_, N, R> {
+    fn time(&self) -> Time {
+        self.whole.now()
+    }
+
+    fn members(&self) -> &Members {
+        self.whole.members()
+    }
+
+    fn running(&self, node: NodeId) -> Option<&R> {
+        self.whole.node(node).and_then(self.as_role)
+    }
+
+    fn running_in_any_role(&self, node: NodeId) -> Option<&dyn Any> {
+        self.whole.node_in_any_role(node)
+    }
 }
 
 /// A view of all nodes of a cluster between two events.
@@ -51,9 +82,21 @@ impl<'a, N> View<'a, N> {
         self.0.running(node)
     }
 
-    /// Iterates over the nodes that are up.
+    /// Iterates over the nodes that are up. The invariants of a [`Role`] get only the nodes of that role.
     pub fn nodes(self) -> impl Iterator<Item = (NodeId, &'a N)> {
         self.members().iter().filter_map(move |id| Some((id, self.node(id)?)))
+    }
+}
+
+impl<'a, N: Node> View<'a, N> {
+    /// Iterates over the nodes of the role `R` that are up. With it, an invariant of one role can look at
+    /// another.
+    pub fn nodes_of<R: Role>(self) -> impl Iterator<Item = (NodeId, &'a R)> {
+        self.members().iter().filter_map(move |id| Some((id, self.node_in_any_role(id)?.downcast_ref()?)))
+    }
+
+    fn node_in_any_role(self, node: NodeId) -> Option<&'a dyn Any> {
+        self.node(node).map(N::as_any_role).or_else(|| self.0.running_in_any_role(node))
     }
 }
 
@@ -194,6 +237,17 @@ impl<N> Invariants<N> {
         holds: impl FnMut(View<'_, N>) -> H + 'static,
     ) -> Self {
         self.add(InvariantKind::Sometimes, name, holds)
+    }
+
+    /// Adds the invariants of a role.
+    pub(super) fn with_role<R: Node>(mut self, as_role: fn(&N) -> Option<&R>) -> Self
+    where
+        N: Node,
+    {
+        for Invariant { name, kind, mut holds, .. } in R::invariants().0 {
+            self = self.add(kind, name, move |whole| holds(View(&RoleState { whole, as_role })));
+        }
+        self
     }
 
     fn add<H: Holds>(

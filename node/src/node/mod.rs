@@ -36,6 +36,7 @@ pub(crate) mod log_files;
 pub(crate) mod machine_settings;
 #[doc(hidden)]
 pub mod program_disks;
+pub(crate) mod roles;
 #[doc(hidden)]
 pub mod service;
 mod settings;
@@ -66,6 +67,7 @@ pub use invariants::ClusterState;
 pub use invariants::Violation;
 pub use invariants::{Holds, Invariants, View};
 pub use log::LogLine;
+pub use roles::{Role, Roles};
 #[doc(hidden)]
 pub use settings::SettingsReview;
 
@@ -122,11 +124,19 @@ pub trait Node: Sized + 'static {
     /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.
     const DURABILITY: Durability = Durability::AtOnce;
 
+    /// Lists the roles of the nodes. Only [`Roles`] sets this.
+    #[doc(hidden)]
+    const LIST_ROLES: Option<roles::layout::ListRoles<Self::Config>> = None;
+
     /// Starts a node, for the first time or after a crash, with the state that is on its disk.
     fn start(config: &Self::Config, durable: Self::Durable, ctx: &mut Context<'_, Self>) -> Self;
 
     /// Handles a client's request. The node may answer the call at once, later, or never, but at most once.
-    fn on_request(&mut self, request: RequestOf<Self>, call: Call, ctx: &mut Context<'_, Self>);
+    ///
+    /// By default it refuses every request, which suits a [`Role`] without clients.
+    fn on_request(&mut self, _request: RequestOf<Self>, call: Call, ctx: &mut Context<'_, Self>) {
+        ctx.reject(call, ErrorCode::NotSupported, "this node does not implement `on_request`");
+    }
 
     /// Handles a message from a peer.
     fn on_message(&mut self, from: NodeId, message: Self::Message, ctx: &mut Context<'_, Self>);
@@ -202,6 +212,12 @@ pub trait Node: Sized + 'static {
     #[doc(hidden)]
     fn is_tick(_: &Self::Timer) -> bool {
         false
+    }
+
+    /// Returns the node itself, or the one that [`Roles`] holds.
+    #[doc(hidden)]
+    fn as_any_role(&self) -> &dyn std::any::Any {
+        self
     }
 
     /// Returns what acts for the node while it is killed. Only external programs with sockets have a kernel.

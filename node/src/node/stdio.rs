@@ -11,9 +11,10 @@ use std::collections::{BTreeMap, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::hash_of;
-use crate::base::id::{ClientId, NodeId};
+use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::Time;
 use crate::node::data_folder::DataFolder;
+use crate::node::roles::layout::RoleLayout;
 use crate::node::service::{Reply, Service};
 use crate::node::wire::{DecodeError, Line, NotSerializable, decode};
 use crate::node::{ErrorCode, Node};
@@ -222,7 +223,7 @@ impl Stdio {
 
     /// Answers `init`, starts the node, and handles the lines that were queued before.
     fn handle_init(&mut self, line: &Line<'_>, caller: &Caller, now: Time) {
-        let (me, names) = match parse_init(line.body) {
+        let (me, names) = match parse_init(line.body, self.node.role_layout()) {
             Ok(cluster) => cluster,
             Err(text) => {
                 return self.writer.send_error(&line.dest, caller, ErrorCode::MalformedRequest, text);
@@ -386,7 +387,8 @@ impl RunningHost {
 }
 
 /// Parses `init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so that n10 follows n9.
-fn parse_init(body: &str) -> Result<(NodeId, Vec<String>), String> {
+/// If the names are those that the roles give, they are in the order of the roles.
+fn parse_init(body: &str, roles: Option<RoleLayout>) -> Result<(NodeId, Vec<String>), String> {
     let request = decode("init", body).map_err(|error| error.to_string())?;
     let HostRequest::Init { node_id, node_ids: mut names } = request else {
         unreachable!("the message has the type `init`")
@@ -394,6 +396,16 @@ fn parse_init(body: &str) -> Result<(NodeId, Vec<String>), String> {
     names.sort_by(|a, b| a.len().cmp(&b.len()).then_with(|| a.cmp(b)));
     if let Some(pair) = names.windows(2).find(|pair| pair[0] == pair[1]) {
         return Err(format!("node_ids names {:?} twice", pair[0]));
+    }
+    if let Some(roles) = roles {
+        let count = names.len() as u32;
+        if let Some(problem) = roles.find_problem(&Members::all(count)) {
+            return Err(problem);
+        }
+        let of_roles = roles.to_names(count);
+        if of_roles.iter().all(|name| names.contains(name)) {
+            names = of_roles;
+        }
     }
     let position = names.iter().position(|name| *name == node_id);
     let me = position.ok_or_else(|| format!("node_ids lacks node_id {node_id:?}"))?;

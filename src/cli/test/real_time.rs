@@ -72,6 +72,8 @@ pub(super) fn test(
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
+    // The processes are told their ids, even if the protocol that they replace has roles.
+    let _ids = rumormill_core::internal::NodeLabels::show(Vec::new());
     args.check_nodes()?;
     let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
     let has_skew = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, Steering, check_fault_needs};
+use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, RoleLayout, Steering, check_fault_needs};
 
 use super::resolve::{check_references, resolve};
 use super::single_run::{Extras, RunResult, SingleRun};
@@ -21,7 +21,7 @@ use crate::process::{lock, open_file_limit};
 use crate::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
-use crate::scenario::{Date, ExplicitOperation, Scenario};
+use crate::scenario::{Choice, Date, ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
 use crate::sim::{InjectionPoint, Observer};
@@ -47,6 +47,10 @@ pub(super) struct ExternalProtocol {
 }
 
 impl Protocol for ExternalProtocol {
+    fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
+        self.protocol.role_layout(protocol)
+    }
+
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;

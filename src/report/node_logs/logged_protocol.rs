@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use rumormill_core::internal::LogSink;
+use rumormill_core::internal::RoleLayout;
 
 use super::LogSettings;
 use crate::base::hash::{IndexSet, hash_of};
@@ -10,7 +11,7 @@ use crate::base::rng::Reseed;
 use crate::base::value::Value;
 use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
 use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::{ExplicitOperation, Scenario};
+use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::Observer;
 
 /// Which runs of a command are logged.
@@ -113,6 +114,10 @@ impl Protocol for LoggedProtocol {
             Some(log) => self.protocol.run_with_log(scenario, None, None, &log),
             None => self.protocol.run_for(scenario, figures),
         }
+    }
+
+    fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
+        self.protocol.role_layout(protocol)
     }
 
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {

@@ -193,6 +193,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         let text = self.scenario.to_concise_json();
         let validated = or_panic(read(of::<N>(), "the cluster", &text));
         let scenario = explicit(of::<N>(), &validated);
+        let names = scenario.show_roles::<N>();
         let mut sim = build_sim::<N>(&scenario);
         let log = LogQueue::default();
         sim.write_notes_to(&log);
@@ -207,6 +208,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
             invariants: N::invariants(),
             run_failed: Cell::new(false),
             log,
+            _names: names,
         }
     }
 }

@@ -59,7 +59,14 @@ impl<'a> Rounds<'a> {
         past: &PastFaults,
         cluster: &'a mut dyn CheckedCluster,
     ) -> Rounds<'a> {
-        let (nodes, history) = (past.survivors(), cluster.list_outlines());
+        let history = cluster.list_outlines();
+        let mut nodes = past.survivors();
+        // A role that got no request in the run gets none now.
+        for role in scenario.members_by_role() {
+            if history.iter().all(|entry| role.binary_search(&entry.node).is_err()) {
+                nodes.retain(|node| role.binary_search(node).is_err());
+            }
+        }
         let successes = || history.iter().filter(|entry| entry.is_ok);
         let mut silent: IndexMap<_, _> = successes().map(|entry| (entry.node, entry.invoked)).collect();
         silent.retain(|node, _| nodes.binary_search(node).is_ok());

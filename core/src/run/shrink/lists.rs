@@ -7,7 +7,7 @@ use super::solvable::is_connected;
 use super::with_total_topology;
 use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
-use crate::scenario::groups::NodeGroup;
+use crate::scenario::groups::{NodeGroup, nodes_without_clients};
 use crate::sim::fault::program::{node_sets_mut, program_fault};
 use crate::sim::fault::{Fault, FaultKind, Group, Partition};
 use crate::sim::network::LinkOverride;
@@ -81,7 +81,8 @@ impl List {
         positions
     }
 
-    /// Returns the scenario without the entries at these ascending positions. Returns `None` if that removes its last node.
+    /// Returns the scenario without the entries at these ascending positions. Returns `None` if that removes
+    /// its last node, the last of a role, or the last that has clients.
     pub(super) fn without(self, scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
         let mut smaller = scenario.clone();
         match self {
@@ -95,6 +96,11 @@ impl List {
                 }
                 let removed = NodeSet::from_nodes(positions.iter().map(|position| present[*position]));
                 smaller = without_nodes(scenario, &removed);
+                if smaller.members_by_role().len() < scenario.members_by_role().len()
+                    || nodes_without_clients(&smaller).len() == present.len() - positions.len()
+                {
+                    return None;
+                }
                 // No node can be expected to pass in a split topology. A full mesh stays connected whichever nodes are removed.
                 if !is_connected(&smaller) && is_connected(scenario) {
                     smaller = with_total_topology(&smaller);
@@ -146,13 +152,14 @@ fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
     (!remaining.is_empty()).then_some(remaining)
 }
 
-/// Removes nodes from a group, or returns `None` if none is left. Clears its request weight, which explicit operations ignore.
+/// Removes nodes from a group, or returns `None` if none is left. Clears its request weight, which explicit
+/// operations ignore, unless it is 0, which excuses the nodes from the final request.
 fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup> {
     let nodes = match &group.nodes {
         Some(Group::Nodes(nodes)) => Some(Group::Nodes(subtract(nodes, removed)?)),
         Some(Group::Rest) | None => group.nodes.clone(),
     };
-    Some(NodeGroup { nodes, clients: None, ..group.clone() })
+    Some(NodeGroup { nodes, clients: group.clients.filter(|weight| *weight == 0), ..group.clone() })
 }
 
 /// Removes nodes from a link override. Returns `None` if it would apply to no link.

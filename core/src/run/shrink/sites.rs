@@ -12,6 +12,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
+use crate::scenario::groups::nodes_without_clients;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::DiskConfig;
 use crate::sim::bandwidth::Bandwidth;
@@ -276,9 +277,13 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     for index in 0..scenario.groups.len() {
         let mut groups = scenario.groups.clone();
         groups.remove(index);
-        // Drop the groups' client weights too: the remaining ones may be invalid on their own, and explicit operations do not use them.
-        groups.iter_mut().for_each(|group| group.clients = None);
-        candidates.push(Scenario { groups, ..scenario.clone() });
+        // Explicit operations ignore the weights of clients. But the same nodes must be excused from the
+        // final request.
+        groups.iter_mut().for_each(|group| group.clients = group.clients.filter(|weight| *weight == 0));
+        let candidate = Scenario { groups, ..scenario.clone() };
+        if nodes_without_clients(&candidate) == nodes_without_clients(scenario) {
+            candidates.push(candidate);
+        }
     }
     if scenario.value_sizes().is_some() {
         let workload = edit_settings(&scenario.workload, |settings| settings.remove_key("size"));

@@ -16,7 +16,9 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::Override;
 use crate::workload::fault_period::CutLinks as _;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{EntryOf, Evidence, Metric, Outcome, Phase, Problem, Reason, Verdict, Workload};
+use crate::workload::{
+    EntryOf, Evidence, Metric, Outcome, Phase, Problem, Reason, RunContext, Verdict, Workload,
+};
 
 /// How the nodes responded to the final request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,6 +27,8 @@ pub(in crate::run) struct FinalAnswers {
     request: &'static str,
     /// Whether the workload has a final request, but no node was sent one.
     is_unasked: bool,
+    /// Whether only nodes without clients are left, and none of them has answered.
+    has_only_unused: bool,
     /// Whether the missing answers have been judged.
     is_judged: bool,
     /// Whether any final request succeeded.
@@ -65,6 +69,12 @@ impl FinalAnswers {
         answers
     }
 
+    /// Forgets the failures of the nodes that clients never use.
+    pub(super) fn excuse_unused(&mut self, context: &RunContext<'_>) {
+        self.has_only_unused = self.has_final_request() && context.survivors().present_count() == 0;
+        self.failures.retain(|(node, _)| !context.fault_log.excuses_silence(*node));
+    }
+
     pub(super) fn silent_nodes(&self) -> impl Iterator<Item = NodeId> {
         self.failures.iter().map(|(node, _)| *node)
     }
@@ -75,7 +85,7 @@ impl FinalAnswers {
     }
 
     pub(super) fn is_complete(&self) -> bool {
-        self.failures.is_empty() && !self.is_unasked
+        self.failures.is_empty() && !self.is_unasked && !self.has_only_unused
     }
 }
 
@@ -101,7 +111,7 @@ impl Summary {
 ///
 /// A second call does nothing.
 pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<(String, WarningKind)> {
-    let FinalAnswers { request, is_unasked, is_judged, has_success, failures } =
+    let FinalAnswers { request, is_unasked, has_only_unused, is_judged, has_success, failures } =
         &summary.stats.final_answers.clone();
     // Missing answers may be a consequence of another problem. The built-in judges also report them in their own terms.
     if *is_judged
@@ -116,6 +126,12 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
     if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
         summary.verdict = Verdict::Unknown;
         let text = "all nodes are down or paused forever, so none was asked for its final state";
+        summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
+        return Vec::new();
+    }
+    if *has_only_unused {
+        summary.verdict = Verdict::Unknown;
+        let text = "all nodes that clients use are down or paused forever, so no final state is known";
         summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
         return Vec::new();
     }
@@ -196,6 +212,7 @@ pub fn describes_state(code: ErrorCode) -> bool {
 /// The faults that are still in effect when the final requests are sent.
 struct PermanentFaults {
     members: Members,
+    members_by_role: Vec<Vec<NodeId>>,
     /// Nodes that are down, paused or busy.
     impaired: IndexSet<NodeId>,
     /// Whether a link delivers nothing, for each fault or setting that can cause this.
@@ -204,8 +221,12 @@ struct PermanentFaults {
 
 impl PermanentFaults {
     fn new(scenario: &Scenario, faults: &[Fault]) -> PermanentFaults {
-        let mut permanent =
-            PermanentFaults { members: scenario.members(), impaired: IndexSet::default(), cuts: Vec::new() };
+        let mut permanent = PermanentFaults {
+            members: scenario.members(),
+            members_by_role: scenario.members_by_role(),
+            impaired: IndexSet::default(),
+            cuts: Vec::new(),
+        };
         for fault in faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER)) {
             if !matches!(fault.fault, FaultKind::Join(_)) {
                 permanent.impaired.extend(fault.hosts().into_iter().flat_map(NodeSet::iter));
@@ -225,6 +246,7 @@ impl PermanentFaults {
     }
 
     /// Returns whether the node is impaired, or has no majority: itself and the healthy nodes to which it has links in both directions.
+    /// It may need a majority of any role, too.
     fn excuses(&self, node: NodeId) -> bool {
         if self.impaired.is_empty() && self.cuts.is_empty() {
             return false;
@@ -232,6 +254,10 @@ impl PermanentFaults {
         let is_cut = |peer: NodeId| self.cuts.iter().any(|cuts| cuts(node, peer) || cuts(peer, node));
         let is_reachable = |peer: &NodeId| *peer == node || !(self.impaired.contains(peer) || is_cut(*peer));
         let reachable_count = self.members.iter().filter(is_reachable).count();
-        self.impaired.contains(&node) || 2 * reachable_count <= self.members.present_count() as usize
+        let lacks_majority =
+            |role: &Vec<NodeId>| 2 * role.iter().copied().filter(is_reachable).count() <= role.len();
+        self.impaired.contains(&node)
+            || self.members_by_role.iter().any(lacks_majority)
+            || 2 * reachable_count <= self.members.present_count() as usize
     }
 }

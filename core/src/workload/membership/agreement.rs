@@ -39,6 +39,9 @@ pub(super) fn check(
     let [mut missing_problems, mut ghost_problems, mut silence_problems] = [const { Vec::new() }; 3];
     for read in history.iter().filter(|read| read.phase == Phase::Final && live.contains(read.node)) {
         let node = read.node;
+        if run_context.fault_log.excuses_silence(node) {
+            continue;
+        }
         let Outcome::Ok(Response::MembersOk { alive, suspect }) = &read.outcome else {
             let problem = Problem::new(ProblemKind::NoMemberList, format!("{node} did not return its list"));
             silence_problems.push(run_context.cite(problem, || Citation::of(read.invoked)));

@@ -10,6 +10,7 @@ use crate::base::time::Time;
 use crate::node::data_folder::{DataError, DataFolder, encode_state};
 use crate::node::driver::{Action, Driver};
 use crate::node::log::LogLine;
+use crate::node::roles::layout::RoleLayout;
 use crate::node::service::{Answer, Service};
 use crate::node::wire::{DecodeError, NotSerializable, check_round_trip, decode};
 use crate::node::{Node, Rejection, RequestOf};
@@ -39,6 +40,9 @@ pub(super) trait ErasedNode {
         folder: Option<&mut DataFolder>,
         now: Time,
     ) -> Result<(), DataError>;
+
+    /// Returns the roles of the protocol, if it has any.
+    fn role_layout(&self) -> Option<RoleLayout>;
 
     /// Returns whether a message with the `type` `tag` is a client's request or Maelstrom's `topology`, and so not from a peer.
     fn is_request(&self, tag: &str, body: &str) -> bool;
@@ -124,6 +128,10 @@ impl<N: Node> ErasedNode for HostedNode<N> {
             Driver::start(config, stored, me, members, hash_of(&(self.seed, earlier_starts)), now)
         });
         Ok(())
+    }
+
+    fn role_layout(&self) -> Option<RoleLayout> {
+        RoleLayout::of::<N>(&self.config)
     }
 
     fn is_request(&self, tag: &str, body: &str) -> bool {

@@ -1,0 +1,35 @@
+//! The names of nodes with roles, for code that knows a protocol only as a [`Protocol`].
+
+use std::borrow::Cow;
+
+use rumormill_node::internal::NodeLabels;
+use serde_json::json;
+
+use super::Protocol;
+use crate::scenario::document::Document;
+use crate::scenario::roles::parse_roles;
+use crate::scenario::{MAX_NODES, Scenario};
+
+/// Returns the document with the `names` that the protocol's roles give, so that its faults and operations
+/// can use them.
+///
+/// A document with other names, such as those of a graph, keeps them. So does one with errors, which are
+/// reported when it is read.
+pub fn with_role_names<'a>(protocol: &dyn Protocol, document: &'a Document) -> Cow<'a, Document> {
+    let find_names = || {
+        let layout = protocol.role_layout(&document.get("protocol")?.ok()?)?;
+        let count: u32 = document.get("nodes")?.ok().filter(|count| *count <= MAX_NODES)?;
+        let written: Vec<String> = document.get("names").unwrap_or(Ok(Vec::new())).ok()?;
+        (written.is_empty() || !parse_roles(&written).is_empty()).then(|| layout.to_names(count))
+    };
+    match find_names() {
+        Some(names) => Cow::Owned(document.with_values(&[("names".to_owned(), json!(names).to_string())])),
+        None => Cow::Borrowed(document),
+    }
+}
+
+/// Calls the nodes by the names of their roles for as long as the result lives. Returns `None` if the
+/// protocol has no roles.
+pub fn show_role_names(protocol: &dyn Protocol, scenario: &Scenario) -> Option<NodeLabels> {
+    protocol.role_layout(&scenario.protocol).map(|layout| NodeLabels::show(layout.to_names(scenario.nodes)))
+}
