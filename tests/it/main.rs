@@ -13,6 +13,7 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
+mod bank;
 mod bridge;
 mod by_hand;
 mod cli;
@@ -46,6 +47,7 @@ mod logs;
 mod manual;
 mod many_seeds;
 mod member_faults;
+mod models;
 #[allow(unused, reason = "each target of tests uses a part of it")]
 mod needs;
 mod nemeses;
@@ -71,6 +73,7 @@ mod replicas;
 mod report_warnings;
 #[cfg(unix)]
 mod reports;
+mod roles;
 mod saved;
 mod scenario;
 mod scenarios;

@@ -1,0 +1,65 @@
+//! The example with two roles and a model of its own, through the commands that its users run.
+
+use serde_json::json;
+
+use crate::program::{CommandOutput, Workspace, assert_says, example, fixed_command};
+use crate::support::{root, with_input};
+
+fn run(workspace: &Workspace, arguments: &str, input: &str) -> CommandOutput {
+    let mut command = fixed_command(example("bank"));
+    CommandOutput::new(with_input(command.current_dir(workspace.path(".")).args(arguments.split(' ')), input))
+}
+
+#[test]
+fn the_glue_has_at_most_50_lines() {
+    assert!(std::fs::read_to_string(root().join("examples/bank/main.rs")).unwrap().lines().count() <= 50);
+}
+
+#[test]
+fn the_correct_bank_passes_a_hunt_with_any_number_of_nodes() {
+    for size in ["--node-count 5", "--node-count 2 --set protocol.chain.gateways=1"] {
+        assert_says(&run(&Workspace::new(), &format!("hunt --seeds 0..8 {size}"), ""), 0, &["PASS"]);
+    }
+    assert_says(&run(&Workspace::new(), "hunt --node-count 2", ""), 65, &["use at least 3 nodes"]);
+}
+
+#[test]
+fn a_stale_read_is_found_shrunk_and_drawn() {
+    let workspace = Workspace::new();
+    let hunt =
+        run(&workspace, "hunt --seeds 0..50 --jobs 1 --fail-fast --set protocol.chain.local_reads=true", "");
+    assert_says(
+        &hunt,
+        1,
+        &["not linearizable", "Read via gateway", "the model is Accounts([", "replica", "✗"],
+    );
+
+    let path = hunt.stdout.split_whitespace().find(|word| word.ends_with(".small.json")).unwrap();
+    let small: serde_json::Value = serde_json::from_str(&workspace.read(path)).unwrap();
+    assert!(small["operations"].as_array().unwrap().len() <= 8, "{small}");
+    assert!(run(&workspace, &format!("replay {path}"), "").contains("state entries: 0 -> 1"));
+    run(&workspace, &format!("run {path} --html run.html"), "");
+    assert!(workspace.read("run.html").contains("then Accounts(["));
+}
+
+#[test]
+fn a_served_node_has_the_role_of_its_id_and_keeps_its_state() {
+    for names in [["n0", "n1", "n2"], ["gateway0", "gateway1", "replica0"]] {
+        let workspace = Workspace::new();
+        let [gateway, _, replica] = names;
+        let serve = |options: &str, id: u64, request| {
+            let init = json!({ "type": "init", "msg_id": 1, "node_id": replica, "node_ids": names });
+            let submit = json!({ "type": "submit", "id": id, "request": request });
+            let lines = [("c0", init), (gateway, submit)]
+                .map(|(src, body)| format!("{}\n", json!({ "src": src, "dest": replica, "body": body })));
+            run(&workspace, &format!("serve chain --data data{options}"), &lines.concat())
+        };
+        assert_says(
+            &serve("", 1, json!({ "transfer": { "from": 0, "to": 1, "amount": 3 } })),
+            0,
+            &["transfer_ok"],
+        );
+        assert_says(&serve("", 2, json!("read")), 0, &["[7, 13, 10]"]);
+        assert!(serve(" --set gateways=3", 3, json!("read")).contains("use at least 4 nodes"));
+    }
+}
