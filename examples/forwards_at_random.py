@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A broadcast node that forwards each new value once, to a few random peers. The argument is their number (default: 2)."""
 
+import itertools
 import json
 import random
 import sys
@@ -15,6 +16,7 @@ def send(src: str, dest: str, body: dict[str, Any]) -> None:
 
 nodes: list[str] = []
 values: list[int] = []
+reply_ids = itertools.count()
 for line in sys.stdin:
     message = json.loads(line)
     me, sender, body = message["dest"], message["src"], message["body"]
@@ -29,4 +31,4 @@ for line in sys.stdin:
         for peer in random.sample(peers, min(FANOUT, len(peers))):
             send(me, peer, {"type": "broadcast", "message": body["message"]})
     if "msg_id" in body:
-        send(me, sender, reply)
+        send(me, sender, {**reply, "msg_id": next(reply_ids)})

@@ -1,18 +1,19 @@
-//! `exercise`: says whether a program solves the exercise on gossip fanout, and names its mistakes.
+//! `exercise`: says whether a program solves the exercises on gossip fanout, and names its mistakes.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::program::ExternalProgramArgs;
-use super::program::start_errors::spawn_failure;
+use super::program::start_errors::{REAL_TIME_HINT, spawn_failure};
+use super::program::{ExternalProgramArgs, ProgramSyntax};
 use super::{CliResult, Failure, print};
-use crate::base::text::format_count;
-use crate::exercise::{Exercise, Mistake, find_mistakes};
+use crate::exercise::{Attempt, Exercise, FailedTrial, Grade, Grader, Solution, Trial};
 use crate::interrupt::Interrupt;
 use crate::process::erase_workload;
-use crate::process::exercise::{Attempt, run_in_real_time, run_in_virtual_time};
+use crate::process::exercise::{run_in_real_time, run_in_virtual_time};
 use crate::report::exit_code;
-use crate::report::terminal::{Screen, Terminal, join_facts};
+use crate::report::terminal::{Row, Screen, Terminal, join_facts};
+use crate::run::Protocol;
+use crate::scenario::Scenario;
 use crate::workload::Verdict;
 use crate::workload::broadcast::Broadcast;
 
@@ -37,52 +38,101 @@ pub(super) struct Args {
     /// The number of peers to which your node forwards a value.
     #[arg(short = 'k', long, value_name = "K", default_value_t = 2, value_parser = clap::value_parser!(u32).range(1..=10))]
     fanout: u32,
-    /// Run in real time, which takes 13 s. This is the default except on x86-64 Linux.
+    /// Check this exercise alone. By default, each exercise is checked whose requests the program knows.
+    #[arg(long, value_name = "EXERCISE")]
+    only: Option<Exercise>,
+    /// Run in real time, which takes up to 40 s. This is the default except on x86-64 Linux.
     #[arg(long)]
     real_time: bool,
 }
 
+/// Runs a trial with the user's program.
+type Engine = Box<dyn Fn(&Trial) -> Result<Attempt, Failure>>;
+
 pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
-    let exercise = Exercise { fanout: args.fanout };
-    let attempt = run(args, exercise)?;
+    let mut program = ExternalProgramArgs::default();
+    program.bin = Some(find_program(&args.program));
+    program.args.clone_from(&args.arguments);
+    program.syntax = ProgramSyntax::Positional;
+    let run = if HAS_VIRTUAL_TIME && !args.real_time {
+        in_virtual_time(&program)?
+    } else {
+        in_real_time(&program)?
+    };
+    let exercises = args.only.map_or(Exercise::ALL.to_vec(), |only| vec![only]);
+    let grades = Grader { fanout: args.fanout, run: &run }.grade(&exercises)?;
+
     let mut screen = Screen::new(terminal);
-    let verdict = report(exercise, attempt, &mut screen);
+    let mut verdict = Verdict::Pass;
+    for (exercise, grade) in &grades {
+        let subject = match exercise {
+            Exercise::Gossip => format!("gossip fanout · K = {}", args.fanout),
+            Exercise::Probability => "fanout probability".to_owned(),
+        };
+        screen.blank();
+        match grade {
+            Grade::Solved(solution) => report_solution(&subject, solution, &mut screen),
+            Grade::Unsolved(trial) => {
+                report_failure(&subject, trial, &mut screen);
+                if verdict != Verdict::Fail {
+                    verdict = trial.verdict();
+                }
+            }
+        }
+    }
+    for skipped in exercises.iter().filter(|exercise| grades.iter().all(|(graded, _)| graded != *exercise)) {
+        let text = match skipped {
+            Exercise::Gossip => "The first exercise: the program knows neither `broadcast` nor `read`.",
+            Exercise::Probability => {
+                "The second exercise: the program knows neither `calc_fanout` nor `simulate_gossip`."
+            }
+        };
+        screen.row("skipped", text);
+    }
     print(out, &screen.finish())?;
     Ok(exit_code(verdict))
 }
 
-fn run(args: &Args, exercise: Exercise) -> Result<Attempt, Failure> {
-    let protocols = crate::registry::all();
-    let gossip = crate::protocol::built_in("gossip").protocol;
-    let scenario =
-        crate::run::read(gossip, "the exercise", &exercise.to_scenario()).map_err(Failure::internal)?;
-    let mut program = ExternalProgramArgs::default();
-    program.bin = Some(find_program(&args.program));
-    program.args.clone_from(&args.arguments);
+/// Returns the protocol that the program replaces.
+fn gossip() -> &'static dyn Protocol {
+    crate::protocol::built_in("gossip").protocol
+}
 
-    if HAS_VIRTUAL_TIME && !args.real_time {
-        let pool = program.start(&protocols)?.pool;
+fn read_scenario(trial: &Trial) -> Result<Scenario, Failure> {
+    crate::run::read(gossip(), "the exercise", &trial.to_scenario()).map_err(Failure::internal)
+}
+
+fn in_virtual_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
+    let pool = program.start(&crate::registry::all())?.pool;
+    let path = program.path().to_owned();
+    let interrupt = Interrupt::install()?;
+    Ok(Box::new(move |trial| {
         // This finds out whether the program can run in virtual time.
-        let with_program = pool.as_protocol(gossip, erase_workload::<Broadcast>());
-        crate::run::read(with_program, "the exercise", &exercise.to_scenario()).map_err(|error| {
-            Failure::usage(format!(
-                "{error}
-For `exercise`, the option for real time is --real-time"
-            ))
-        })?;
-        let interrupt = Interrupt::install()?;
-        let attempt = interrupt.run_interruptible(move || run_in_virtual_time(pool, gossip, &scenario))?;
+        let with_program = pool.as_protocol(gossip(), erase_workload::<Broadcast>());
+        crate::run::read(with_program, "the exercise", &trial.to_scenario())
+            .map_err(|error| Failure::usage(format!("{}\n{REAL_TIME_HINT}", error.text)))?;
+
+        let scenario = read_scenario(trial)?;
+        let trial = trial.clone();
+        let attempt =
+            interrupt.run_interruptible(move || run_in_virtual_time(pool, gossip(), trial, &scenario))?;
         if let Some(error) = pool.resource_error() {
-            return Err(spawn_failure(&args.program, error));
+            return Err(spawn_failure(ProgramSyntax::Positional, &path, error));
         }
-        return attempt.ok_or_else(|| interrupt.to_failure(""));
-    }
+        attempt.ok_or_else(|| interrupt.to_failure(""))
+    }))
+}
+
+fn in_real_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
+    let program = program.to_program()?;
     let interrupt = Interrupt::without_forced_exit()?;
-    let attempt = run_in_real_time(&program.to_program()?, &scenario, interrupt.flag());
-    if interrupt.is_set() {
-        return Err(interrupt.to_failure(""));
-    }
-    attempt.map_err(|error| spawn_failure(&args.program, &error))
+    Ok(Box::new(move |trial| {
+        let attempt = run_in_real_time(&program, trial, &read_scenario(trial)?, interrupt.flag());
+        if interrupt.is_set() {
+            return Err(interrupt.to_failure(""));
+        }
+        attempt.map_err(|error| spawn_failure(ProgramSyntax::Positional, &program.path, &error))
+    }))
 }
 
 /// Returns the path with which a program is started. A bare name means the file in this folder if there is one, and else a program on the PATH.
@@ -91,52 +141,36 @@ fn find_program(name: &Path) -> PathBuf {
     if is_here { Path::new(".").join(name) } else { name.to_owned() }
 }
 
-/// Writes the verdict with its reasons, and returns it.
-fn report(exercise: Exercise, mut attempt: Attempt, screen: &mut Screen) -> Verdict {
-    let subject = format!("gossip fanout · K = {} · {} nodes", exercise.fanout, exercise.node_count());
-    let mut mistakes = find_mistakes(exercise, &attempt.conduct);
-    if !attempt.problems.is_empty() {
-        mistakes.retain(|mistake, _| !mistake.needs_whole_run());
-    }
-    if mistakes.contains_key(&Mistake::ForwardsTwice) {
-        attempt.remove_storms();
-    }
-    let Attempt { conduct, problems, failures, too_busy } = &attempt;
+fn report_solution(subject: &str, solution: &Solution, screen: &mut Screen) {
+    let sentence = format!("The exercise is solved: {}.", solution.behaviour);
+    screen.verdict_with_sentence(Verdict::Pass, "", &join_facts([subject, &solution.scope]), &sentence);
+    screen.blank();
+    screen.add_rows(solution.notes.iter().map(|note| Row::text("note", note)));
+    screen.add_rows(solution.warnings.iter().map(|warning| Row::warning(warning)));
+}
 
-    if mistakes.is_empty() && problems.is_empty() {
-        let peers = format_count(exercise.fanout.into(), "random peer");
-        let sentence = format!("The exercise is solved: each node forwards a new value once, to {peers}.");
-        screen.verdict_with_sentence(Verdict::Pass, "", &subject, &sentence);
-        let incomplete = conduct.count_incomplete_values(exercise.node_count());
-        if incomplete > 0 {
-            let total = exercise.value_count();
-            screen.blank();
-            screen.row("note", &format!("{incomplete} of {total} values missed a node by chance. That is no mistake: such gossip has no repairs."));
-        }
-        return Verdict::Pass;
-    }
-    if let Some(reason) = too_busy.as_ref().or(problems.first().map(|problem| &problem.text))
-        && mistakes.keys().all(|mistake| mistake.needs_whole_run())
-        && attempt.has_only_excusable_problems()
-    {
-        screen.verdict_with_sentence(Verdict::Unknown, "", &subject, reason);
-        return Verdict::Unknown;
+fn report_failure(subject: &str, trial: &FailedTrial, screen: &mut Screen) {
+    let FailedTrial { name, attempt, mistakes } = trial;
+    let problems = Vec::from_iter(attempt.problems.iter().map(|found| &found.problem));
+    if trial.verdict() == Verdict::Unknown {
+        let reason = attempt.too_busy.as_ref().unwrap_or_else(|| &problems[0].text);
+        screen.verdict_with_sentence(Verdict::Unknown, "", &join_facts([subject, name]), reason);
+        return screen.blank();
     }
 
     let mut titles: Vec<&str> = problems.iter().map(|problem| &*problem.kind).collect();
     titles.extend(mistakes.keys().map(|mistake| mistake.title()));
-    screen.verdict(Verdict::Fail, &join_facts([titles.join(", "), subject]));
+    screen.verdict(Verdict::Fail, &join_facts([titles.join(", ").as_str(), subject, name]));
     for problem in problems {
         screen.blank();
         screen.row("problem", &problem.text);
     }
-    for (index, line) in failures.iter().take(1).flat_map(|failure| &failure.stderr).enumerate() {
+    for (index, line) in attempt.failures.iter().take(1).flat_map(|failure| &failure.stderr).enumerate() {
         screen.command(if index == 0 { "stderr" } else { "" }, line);
     }
-    for (mistake, example) in &mistakes {
+    for (mistake, example) in mistakes {
         screen.blank();
         screen.row("mistake", example);
         screen.row("cure", mistake.advice());
     }
-    Verdict::Fail
 }

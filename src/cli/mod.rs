@@ -177,7 +177,7 @@ enum Command {
     ///
     /// The result is exact. With --trials it is compared with random simulations.
     Spread(spread::Args),
-    /// Check a solution of the exercise on gossip fanout.
+    /// Check a solution of the exercises on gossip fanout.
     ///
     /// The node must forward each new value once, to K random peers. Unlike `test`, this does not require that all values arrive.
     #[cfg(unix)]

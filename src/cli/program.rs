@@ -27,6 +27,17 @@ use disk::DiskArgs;
 pub(super) use disk::read_size;
 use environment::EnvironmentArgs;
 
+/// How a command line names a program. Errors and their advice use the same form.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg(unix)]
+pub(super) enum ProgramSyntax {
+    /// `--bin PROGRAM -- ARGUMENTS`
+    #[default]
+    BinOption,
+    /// `PROGRAM ARGUMENTS`
+    Positional,
+}
+
 // A doc comment here would become the text of a command. Options that require "in_virtual_time" accept --system, --virtual or --client.
 #[derive(Clone, Debug, Default, clap::Args)]
 #[command(group = clap::ArgGroup::new("in_virtual_time").args(["system", "virtual", "client"]).multiple(true))]
@@ -40,6 +51,9 @@ pub(super) struct ExternalProgramArgs {
     /// after --.
     #[arg(long, value_name = "PROGRAM", requires = "in_virtual_time", help_heading = PROGRAM)]
     pub(super) bin: Option<PathBuf>,
+    #[cfg(unix)]
+    #[arg(skip)]
+    pub(super) syntax: ProgramSyntax,
     /// Run the program in virtual time, which is fast and deterministic. On x86-64 Linux this works with any program. Elsewhere the
     /// program must use one of the libraries in contrib/nodes.
     #[arg(id = "virtual", long = "virtual", requires = "bin", help_heading = PROGRAM)]
@@ -202,7 +216,7 @@ pub(super) fn resource_failure() -> Option<Failure> {
     let Shortage { program, error } = cancellation::shortage()?;
     #[cfg(unix)]
     if error.raw_os_error().is_some() {
-        return Some(start_errors::spawn_failure(program, error));
+        return Some(start_errors::spawn_failure(ProgramSyntax::Positional, program, error));
     }
     #[cfg(not(unix))]
     let _ = program;

@@ -3,12 +3,13 @@
 //! The exercise leaves the messages between nodes open. So a message carries a value if its body has that number anywhere.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::sync::Mutex;
 
 use rumormill_core::internal::{LineKind, LogSink};
 use serde_json::Value;
 
-use super::VALUES;
+use super::trial::{Trial, VALUES};
 use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
@@ -35,10 +36,19 @@ pub(super) struct Handling {
     /// Where the value came from each time. `None` is a client.
     pub(super) sources: Vec<Option<NodeId>>,
     pub(super) sends: Vec<SentCopy>,
-    first_arrival: Option<Time>,
+    pub(super) first_arrival: Time,
+    /// The nodes that messages with the value have named before it was forwarded, for example as its origin.
+    pub(super) named_nodes: BTreeSet<NodeId>,
 }
 
-/// A `broadcast` or a `read` of a client.
+impl Handling {
+    /// Returns where the value had come from when the node first forwarded it.
+    pub(super) fn early_sources(&self) -> &[Option<NodeId>] {
+        &self.sources[..self.sends.first().map_or(self.sources.len(), |send| send.arrival_count)]
+    }
+}
+
+/// A request of a client, other than `init`.
 #[derive(Debug)]
 pub(super) struct Request {
     pub(super) node: NodeId,
@@ -49,28 +59,57 @@ pub(super) struct Request {
     pub(super) known_values: Vec<u32>,
 }
 
+impl Request {
+    /// Returns the response if its type says that the request has succeeded.
+    pub(super) fn result(&self) -> Option<&Value> {
+        let expected_type = format!("{}_ok", self.body["type"].as_str()?);
+        self.response.as_ref().filter(|response| response["type"] == expected_type)
+    }
+}
+
+impl fmt::Display for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.body.fmt(f)
+    }
+}
+
 /// What the nodes did in a run.
 #[derive(Debug, Default)]
 pub(crate) struct Conduct {
     /// By node and value.
     pub(super) handlings: BTreeMap<(NodeId, u32), Handling>,
     pub(super) requests: Vec<Request>,
+    /// The first response to `init`.
+    pub(super) init_response: Option<Value>,
     /// The types of messages that have gone to a node from which their value had not come. Other types are acknowledgements.
     forwarding_types: BTreeSet<String>,
 }
 
 impl Conduct {
     /// Returns the number of values that have not reached all nodes.
-    pub(crate) fn count_incomplete_values(&self, node_count: u32) -> usize {
+    pub(super) fn count_incomplete_values(&self, trial: &Trial) -> usize {
         let misses_a_node =
-            |value: &u32| (0..node_count).any(|node| !self.handlings.contains_key(&(NodeId(node), *value)));
+            |value: &u32| trial.node_ids().any(|node| !self.handlings.contains_key(&(node, *value)));
         VALUES.filter(misses_a_node).count()
+    }
+
+    /// Pairs the requests of a type with the questions from which they were made, and returns those with a result.
+    pub(super) fn pair_results<Q>(
+        &self,
+        request_type: &str,
+        questions: impl IntoIterator<Item = Q>,
+    ) -> Vec<(Q, &Value)> {
+        let requests = self.requests.iter().filter(|request| request.body["type"] == request_type);
+        requests
+            .zip(questions)
+            .filter_map(|(request, question)| Some((question, request.result()?)))
+            .collect()
     }
 
     fn add_received(&mut self, at: Time, node: NodeId, src: &str, body: &Value) {
         let source = parse_node(src);
-        if source.is_none() && (body["type"] == "broadcast" || body["type"] == "read") {
-            let first_arrival = |value: u32| self.handlings.get(&(node, value))?.first_arrival;
+        if source.is_none() && src.starts_with('c') && body["type"] != "init" {
+            let first_arrival = |value: u32| Some(self.handlings.get(&(node, value))?.first_arrival);
             let is_known =
                 |value: &u32| first_arrival(*value).is_some_and(|arrival| at.since(arrival) >= TIME_TO_STORE);
             let known_values = VALUES.filter(is_known).collect();
@@ -78,11 +117,16 @@ impl Conduct {
             self.requests.push(Request { node, client, body: body.clone(), response: None, known_values });
         }
 
+        let named_nodes: Vec<NodeId> = body.to_string().split('"').filter_map(parse_node).collect();
         for value in find_values(body) {
-            let Handling { sources, first_arrival, .. } = self.handlings.entry((node, value)).or_default();
-            first_arrival.get_or_insert(at);
-            if sources.len() < MAX_COPIES {
-                sources.push(source);
+            let new = || Handling { first_arrival: at, ..Handling::default() };
+            let handling = self.handlings.entry((node, value)).or_insert_with(new);
+            let is_acknowledgement = !handling.sends.is_empty() && !body["in_reply_to"].is_null();
+            if handling.sources.len() < MAX_COPIES && !is_acknowledgement {
+                handling.sources.push(source);
+            }
+            if handling.sends.is_empty() {
+                handling.named_nodes.extend(&named_nodes);
             }
         }
     }
@@ -110,6 +154,10 @@ impl Conduct {
     }
 
     fn add_response(&mut self, client: &str, body: &Value) {
+        if body["type"] == "init_ok" {
+            self.init_response.get_or_insert_with(|| body.clone());
+            return;
+        }
         let is_answered = |request: &&mut Request| {
             request.client == client && request.body["msg_id"] == body["in_reply_to"]
         };

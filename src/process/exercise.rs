@@ -1,5 +1,5 @@
-//! Runs a solution of [the exercise on fanout](crate::exercise), in virtual or in real time. Unlike a test of `broadcast`, it sends no
-//! `topology`, which the exercise does not mention.
+//! Runs a trial of [the exercises on fanout](crate::exercise), in virtual or in real time. Unlike a test of
+//! `broadcast`, it sends no `topology`, which the exercises do not mention, and it judges no response.
 
 use std::io;
 use std::sync::Arc;
@@ -8,86 +8,83 @@ use std::sync::atomic::AtomicBool;
 use rumormill_core::internal::{LogSink, ProblemKind, ProgramFailure};
 
 use super::violations::{ViolationKind, is_caused_by_node, is_caused_by_slowness};
-use super::{ErasedWorkload, ExternalNode, Observed, Program, ProgramPool, erase_workload, run_in_full};
+use super::{
+    Body, ErasedWorkload, ExternalNode, Observed, Program, ProgramPool, erase_workload, run_in_full,
+};
+use crate::base::id::ClientId;
 use crate::base::time::Span;
-use crate::exercise::{Conduct, ConductLog};
+use crate::exercise::{Attempt, ConductLog, RunProblem, Trial};
 use crate::node::wire::DecodeError;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
-use crate::sim::Setup;
+use crate::sim::{Setup, WhenBusy};
 use crate::workload::broadcast::Broadcast;
-use crate::workload::{Problem, ReadOrWrite};
+use crate::workload::{Operation, Phase, Problem, ReadOrWrite};
 
-/// A run of a solution.
-pub(crate) struct Attempt {
-    pub(crate) conduct: Conduct,
-    /// Violations of the protocol of nodes, and the reason why the run was stopped. Lost values are not among them.
-    pub(crate) problems: Vec<Problem>,
-    /// The processes that have ended.
-    pub(crate) failures: Vec<ProgramFailure>,
-    /// Why this machine was too busy for a run in real time, if it was.
-    pub(crate) too_busy: Option<String>,
-}
-
-impl Attempt {
-    /// Returns whether a correct solution can have all of the problems, because of a limit of the run or of the machine.
-    pub(crate) fn has_only_excusable_problems(&self) -> bool {
-        self.problems.iter().all(|problem| {
-            ProblemKind::of(problem) == Some(ProblemKind::MaxEvents)
-                || !is_caused_by_node(problem)
-                || (self.too_busy.is_some() && is_caused_by_slowness(problem))
-        })
-    }
-
-    /// Removes the problems that only say that there were too many messages.
-    pub(crate) fn remove_storms(&mut self) {
-        self.problems.retain(|problem| {
-            let kind = ViolationKind::from_id(&problem.kind);
-            !matches!(kind, None | Some(ViolationKind::MessageStorm | ViolationKind::Floods))
-        });
-    }
-}
-
-/// Runs the scenario with the program of `pool` in place of `protocol`.
+/// Runs the scenario of a trial with the program of `pool` in place of `protocol`.
 pub(crate) fn run_in_virtual_time(
     pool: &'static ProgramPool,
     protocol: &'static dyn Protocol,
+    trial: Trial,
     scenario: &Scenario,
 ) -> Attempt {
     let log = Arc::new(ConductLog::default());
     let sink: Arc<dyn LogSink> = log.clone();
-    let summary = pool.as_protocol(protocol, &WithoutTopology).run_with_log(scenario, None, None, &sink);
-
-    let mut problems = summary.problems;
-    if summary.ended >= summary.settled {
-        problems.retain(|problem| ViolationKind::from_id(&problem.kind).is_some());
-    }
-    Attempt { conduct: log.finish(), problems, failures: summary.programs.failures, too_busy: None }
+    // A protocol needs a `'static` workload, and a command has about ten trials.
+    let workload = Box::leak(Box::new(trial));
+    let summary = pool.as_protocol(protocol, workload).run_with_log(scenario, None, None, &sink);
+    to_attempt(&log, summary.problems, summary.programs.failures, None)
 }
 
-/// Runs the scenario with real processes, until it ends or `interrupt` is set.
+/// Runs the scenario of a trial with real processes, until it ends or `interrupt` is set.
 pub(crate) fn run_in_real_time(
     program: &Program,
+    trial: &Trial,
     scenario: &Scenario,
     interrupt: &AtomicBool,
 ) -> io::Result<Attempt> {
     let log = Arc::new(ConductLog::default());
-    let setup = WithoutTopology.setup(scenario);
-    let run = run_in_full(setup, None, &WithoutTopology, program, Some(log.clone()), interrupt, None)?;
-    Ok(Attempt {
-        conduct: log.finish(),
-        problems: run.result.problems,
-        failures: run.incidents.failures,
-        too_busy: run.result.too_busy,
-    })
+    let run = run_in_full(trial.setup(scenario), None, trial, program, Some(log.clone()), interrupt, None)?;
+    Ok(to_attempt(&log, run.result.problems, run.incidents.failures, run.result.too_busy))
 }
 
-/// The workload `broadcast` without the request `topology`.
-struct WithoutTopology;
+fn to_attempt(
+    log: &ConductLog,
+    problems: Vec<Problem>,
+    failures: Vec<ProgramFailure>,
+    too_busy: Option<String>,
+) -> Attempt {
+    let classify = |problem: Problem| RunProblem {
+        is_excusable: ProblemKind::of(&problem) == Some(ProblemKind::MaxEvents)
+            || !is_caused_by_node(&problem)
+            || (too_busy.is_some() && is_caused_by_slowness(&problem)),
+        is_storm: matches!(
+            ViolationKind::from_id(&problem.kind),
+            None | Some(ViolationKind::MessageStorm | ViolationKind::Floods)
+        ),
+        problem,
+    };
+    Attempt {
+        conduct: log.finish(),
+        problems: problems.into_iter().map(classify).collect(),
+        failures,
+        too_busy,
+    }
+}
 
-impl ErasedWorkload for WithoutTopology {
+impl ErasedWorkload for Trial {
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode> {
-        erase_workload::<Broadcast>().setup(scenario)
+        let operations = self.requests.iter().map(|request| Operation {
+            at: request.at,
+            client: ClientId(request.node.0),
+            node: request.node,
+            request: Body::new(request.body.to_string()),
+            effect: ReadOrWrite::Changes,
+            // Unlike a request of the load, a final one is sent however late its client gets free.
+            phase: Phase::Final,
+        });
+        let setup = erase_workload::<Broadcast>().setup(scenario);
+        Setup { operations: operations.collect(), when_busy: WhenBusy::Waits, ..setup }
     }
 
     fn tells_topology(&self) -> bool {
@@ -98,8 +95,8 @@ impl ErasedWorkload for WithoutTopology {
         erase_workload::<Broadcast>().waits_on(read_or_write)
     }
 
-    fn response(&self, tag: &str, body: &str) -> Result<String, DecodeError> {
-        erase_workload::<Broadcast>().response(tag, body)
+    fn response(&self, _: &str, body: &str) -> Result<String, DecodeError> {
+        Ok(body.to_owned())
     }
 
     fn judged(
@@ -109,6 +106,8 @@ impl ErasedWorkload for WithoutTopology {
         violations: Vec<Problem>,
         grace: Span,
     ) -> Summary {
-        erase_workload::<Broadcast>().judged(scenario, observed, violations, grace)
+        let observed = Observed { history: Vec::new(), ..observed };
+        let summary = erase_workload::<Broadcast>().judged(scenario, observed, Vec::new(), grace);
+        Summary { problems: violations, idle: None, ..summary }
     }
 }

@@ -20,7 +20,7 @@ const INTERPRETERS: [(&str, &str); 7] = [
 /// Returns advice after a semicolon if the file is a script of another language than the shell's, and does not begin with `#!`.
 ///
 /// `format_command` is given the interpreter and the quoted path, and returns what the user can write in place of the path.
-pub(crate) fn advise_on_script(path: &Path, format_command: fn(&str, &str) -> String) -> Option<String> {
+pub(crate) fn advise_on_script(path: &Path, format_command: impl Fn(&str, &str) -> String) -> Option<String> {
     let (_, interpreter) =
         INTERPRETERS.iter().find(|(extension, _)| path.extension() == Some(extension.as_ref()))?;
     let mut start = [0; 2];

@@ -231,7 +231,7 @@ impl ProgramPool {
     pub(crate) fn start(system: System, arguments: String) -> Result<ProgramPool, StartError> {
         if cfg!(target_os = "linux") && !Path::new("/proc/self").exists() {
             let reason = "cannot run in virtual time, because /proc is not mounted; mount it, for example with mount -t proc proc /proc, or \
-                       test in real time: test --bin without --virtual";
+                       test in real time, without --virtual";
             return Err(StartError::Unready(reason.to_owned()));
         }
         open_file_limit::raise_to_hard_limit();

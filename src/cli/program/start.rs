@@ -21,7 +21,7 @@ impl ExternalProgramArgs {
         let (path, args) = (self.path().to_owned(), self.args.clone());
         // A name without a folder is not checked, because the system looks it up in PATH.
         if path.components().count() > 1 {
-            check_program(&format!("--bin {}", path.display()), &path)?;
+            check_program(&self.syntax.format_program(path.display()), &path)?;
         }
         Ok(Program::supervised(path, args))
     }
@@ -83,7 +83,7 @@ impl ExternalProgramArgs {
             let system = self.to_system(deployment, options, date)?;
             let path = system.node_program().path;
             ProgramPool::start(system, format!(" {}", format_options(options)))
-                .map_err(|error| start_failure(&path, error))
+                .map_err(|error| start_failure(self.syntax, &path, error))
         };
         let mut options = self.to_saved(deployment);
         let mut pool = start(&options)?;

@@ -1,23 +1,48 @@
 //! Says why a program cannot be started, and what to do about it.
 
+use std::fmt::Display;
 use std::io::{self, ErrorKind, Read as _};
 use std::path::Path;
 
 use rustix::io::Errno;
 
+use super::ProgramSyntax;
 use crate::cli::{Exit, Failure, shell_word};
 use crate::process::StartError;
 
+/// Follows the reason why a solution of an exercise cannot run in virtual time.
+pub(in crate::cli) const REAL_TIME_HINT: &str = "For `exercise`, the option for real time is --real-time";
+
+impl ProgramSyntax {
+    pub(super) fn format_program(self, program: impl Display) -> String {
+        match self {
+            ProgramSyntax::BinOption => format!("--bin {program}"),
+            ProgramSyntax::Positional => program.to_string(),
+        }
+    }
+
+    fn format_command(self, program: impl Display, arguments: impl Display) -> String {
+        match self {
+            ProgramSyntax::BinOption => format!("--bin {program} -- {arguments}"),
+            ProgramSyntax::Positional => format!("{program} {arguments}"),
+        }
+    }
+}
+
 /// Returns the error for a program whose first process in virtual time has failed.
-pub(super) fn start_failure(path: &Path, error: StartError) -> Failure {
-    let failure = |exit, reason| Failure { exit, text: format!("--virtual: {} {reason}", path.display()) };
+pub(super) fn start_failure(syntax: ProgramSyntax, path: &Path, error: StartError) -> Failure {
+    let option = if syntax == ProgramSyntax::BinOption { "--virtual: " } else { "" };
+    let failure = |exit, reason| Failure { exit, text: format!("{option}{} {reason}", path.display()) };
     match error {
-        StartError::NotStarted(error) => spawn_failure(path, &error),
+        StartError::NotStarted(error) => spawn_failure(syntax, path, &error),
         // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
         StartError::Exited(reason, _) => {
-            let advice =
-                advise_on_bin(path).map(|advice| format!("\n  help: it ran as a shell script{advice}"));
+            let advice = advise_on_bin(syntax, path)
+                .map(|advice| format!("\n  help: it ran as a shell script{advice}"));
             failure(Exit::NodeFails, reason + &advice.unwrap_or_default())
+        }
+        StartError::Unready(reason) if syntax == ProgramSyntax::Positional => {
+            failure(Exit::Usage, format!("{reason}\n{REAL_TIME_HINT}"))
         }
         StartError::Unready(reason) => failure(Exit::Usage, reason),
     }
@@ -48,24 +73,26 @@ fn read_first_bytes(path: &Path) -> Vec<u8> {
     bytes
 }
 
-/// Returns advice after a semicolon if the program of `--bin` is a script without `#!`.
-fn advise_on_bin(path: &Path) -> Option<String> {
+/// Returns advice after a semicolon if the program is a script without `#!`.
+fn advise_on_bin(syntax: ProgramSyntax, path: &Path) -> Option<String> {
     crate::process::scripts::advise_on_script(path, |interpreter, script| {
-        format!("--bin {interpreter} -- {script}")
+        syntax.format_command(interpreter, script)
     })
 }
 
 /// Returns the error for a program that cannot be started, with advice.
-pub(in crate::cli) fn spawn_failure(path: &Path, error: &io::Error) -> Failure {
+pub(in crate::cli) fn spawn_failure(syntax: ProgramSyntax, path: &Path, error: &io::Error) -> Failure {
+    let named = syntax.format_program(path.display());
     let is_errno = |errno: Errno| error.raw_os_error() == Some(errno.raw_os_error());
     let is_shortage = [Errno::AGAIN, Errno::NOMEM, Errno::MFILE, Errno::NFILE].into_iter().any(is_errno);
-    if let Some(advice) = advise_on_bin(path).filter(|_| !is_shortage) {
-        return Failure::io(&format!("--bin {}: cannot be started{advice}", path.display()), error);
+    if let Some(advice) = advise_on_bin(syntax, path).filter(|_| !is_shortage) {
+        return Failure::io(&format!("{named}: cannot be started{advice}"), error);
     }
     let hint = match error.kind() {
         ErrorKind::NotFound if path.components().count() == 1 && path.exists() => {
             let name = path.display();
-            let text = format!("there is no program `{name}` on the PATH\n  help: for the file in this folder: --bin ./{name}");
+            let here = syntax.format_program(format_args!("./{name}"));
+            let text = format!("there is no program `{name}` on the PATH\n  help: for the file in this folder: {here}");
             return Failure { exit: Exit::Io, text };
         }
         ErrorKind::NotFound if path.exists() && read_first_bytes(path).starts_with(b"\x7fELF") => {
@@ -76,8 +103,9 @@ pub(in crate::cli) fn spawn_failure(path: &Path, error: &io::Error) -> Failure {
         }
         ErrorKind::NotFound => match path.to_string_lossy().split_once(' ') {
             Some((program, arguments)) => {
-                let program = shell_word(program);
-                format!("; there is no such program. Write its arguments after --: `--bin {program} -- {arguments}`")
+                let command = syntax.format_command(shell_word(program), arguments);
+                let place = if syntax == ProgramSyntax::BinOption { "after --" } else { "as separate words" };
+                format!("; there is no such program. Write its arguments {place}: `{command}`")
             }
             None => "; there is no such program".to_owned(),
         },
@@ -94,5 +122,5 @@ pub(in crate::cli) fn spawn_failure(path: &Path, error: &io::Error) -> Failure {
         }
         _ => String::new(),
     };
-    Failure::io(&format!("--bin {}: cannot be started{hint}", path.display()), error)
+    Failure::io(&format!("{named}: cannot be started{hint}"), error)
 }

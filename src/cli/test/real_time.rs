@@ -18,6 +18,7 @@ use crate::cli::early_stop::CoveredSeeds;
 use crate::cli::load::{self, LoadedScenario};
 use crate::cli::output_paths::choose_report_writer;
 use crate::cli::page::RunPage;
+use crate::cli::program::ProgramSyntax;
 use crate::cli::program::start_errors::spawn_failure;
 use crate::cli::{CliResult, Failure, print};
 use crate::interrupt::Interrupt;
@@ -168,7 +169,7 @@ impl RealTimeTest<'_> {
             observers.as_observer(),
         );
         let FullRun { result, incidents, evidence, mut recovery, held } =
-            result.map_err(|error| spawn_failure(&program.path, &error))?;
+            result.map_err(|error| spawn_failure(ProgramSyntax::BinOption, &program.path, &error))?;
         let RealTimeResult { mut seen, problems, warnings, too_busy, interrupted, .. } = result;
         if interrupted {
             return Ok(None);
