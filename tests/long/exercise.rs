@@ -4,19 +4,32 @@ use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_withou
 
 /// Judges tests/fixtures/student.py with these arguments. Returns `None` if this machine cannot.
 fn judge(arguments: &str) -> Option<CommandOutput> {
+    judge_program(include_str!("../fixtures/student.py"), arguments)
+}
+
+fn judge_program(program: &str, arguments: &str) -> Option<CommandOutput> {
     if skip_without(&["python3", TRACING]) {
         return None;
     }
-    let workspace = Workspace::with_quick_json("student.py", include_str!("../fixtures/student.py"));
+    let workspace = Workspace::with_quick_json("student.py", program);
     let (options, flags) = arguments.split_once(" -- ").unwrap_or(("", arguments));
     Some(workspace.shell(&format!("\"$RUMORMILL\" exercise {options} python3 -S student.py {flags}")))
 }
 
 #[test]
 fn right_solutions_pass_although_they_lose_values_and_know_no_topology() {
-    for arguments in ["", "always-replies", "own-messages", "rounds", "-k 1 -- one"] {
+    for arguments in ["", "always-replies", "own-messages", "rounds", "strict", "-k 1 -- one"] {
         let Some(output) = judge(arguments) else { return };
-        assert_says(&output, 0, &["The exercise is solved", "missed a node by chance"]);
+        assert_says(
+            &output,
+            0,
+            &[
+                "The exercise is solved",
+                "missed a node by chance",
+                "skipped The second exercise",
+                "in place of",
+            ],
+        );
     }
 }
 
@@ -39,6 +52,9 @@ fn each_wrong_solution_is_told_its_mistake() {
         ("trusts-clients", "forwards twice", "Later it sent it again"),
         ("forgets", "wrong read", "lacks"),
         ("silent", "no response", "did not answer"),
+        ("unbounded", "ended", "sample 2"),
+        ("needs-k-peers", "fewer than K peers", "2 nodes"),
+        ("not-the-last", "a peer is never chosen", "never chose n7"),
         ("crashes", "ended", "ZeroDivisionError"),
     ] {
         let Some(output) = judge(flags) else { return };
@@ -47,9 +63,55 @@ fn each_wrong_solution_is_told_its_mistake() {
 }
 
 #[test]
+fn rounds_and_batches_are_judged_by_their_draws() {
+    for (flags, code, words) in [
+        ("by-source", 0, "once, to 2 random peers"),
+        ("filters", 0, "once, to 2 random peers"),
+        ("avoids-all", 0, "once, to 2 random peers"),
+        ("filters repeats", 0, "again in later rounds"),
+        ("by-source fixed", 1, "FAIL fixed peers"),
+        ("filters no-seen-set", 1, "forwards twice"),
+    ] {
+        let Some(output) = judge_program(include_str!("../fixtures/student_rounds.py"), flags) else {
+            return;
+        };
+        assert_says(&output, code, &[words]);
+    }
+}
+
+#[test]
+fn an_exercise_that_is_asked_for_is_not_skipped() {
+    let Some(output) = judge("--only probability -- ") else { return };
+    assert_says(&output, 1, &["FAIL no response · fanout probability · sample 1"]);
+}
+
+/// The solutions of docs/measurements/exercises.md.
+#[test]
+fn solutions_written_from_the_texts_get_their_verdicts() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/solutions");
+    for line in std::fs::read_to_string(folder.join("expected.tsv")).unwrap().lines().skip(1) {
+        let [file, words, _] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };
+        let output = Workspace::new().run(["exercise", "python3", "-S", folder.join(file).to_str().unwrap()]);
+        assert_says(&output, i32::from(words.starts_with("FAIL")), &[words]);
+    }
+}
+
+#[test]
+fn errors_name_no_option_that_the_command_lacks() {
+    let workspace = Workspace::with("main.py", "import sys\n");
+    for program in ["main.py", "python3 main.py", "no/such/program", "./", "false"] {
+        let output = workspace.shell(&format!("\"$RUMORMILL\" exercise '{program}' 2>&1"));
+        assert!(!output.contains("--bin") && !output.contains("--virtual"), "{}", output.in_one_line());
+    }
+}
+
+#[test]
 fn a_solution_is_judged_in_real_time_too() {
-    let Some(output) = judge("--real-time -- first") else { return };
-    assert_says(&output, 1, &["fixed peers"]);
+    let Some(output) = judge("--real-time --only gossip -- forgets") else { return };
+    assert_says(&output, 1, &["wrong read"]);
 }
 
 #[test]
