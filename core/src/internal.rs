@@ -43,6 +43,7 @@ pub use crate::run::summary::{
 };
 pub use crate::run::summary::{list_nodes_without_clients, summarize_excusing};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
+pub use crate::run::variation::{describe_variation, list_needed_variation, rare_path_uses};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
@@ -51,6 +52,7 @@ pub use crate::scenario::needs::check_fault_needs;
 use crate::scenario::regions::Regions;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::scenario::system::{SystemChoices, with_drawn_system};
+pub use crate::scenario::variation::with_random_rare_paths;
 pub use crate::sim::aimed_faults::aimed_hits;
 pub use crate::sim::continuation::with_next_observer;
 pub use crate::sim::fault::long_outage::MIN_LONG_OUTAGE_WINDOW;

@@ -85,6 +85,7 @@ impl FailedRun {
             identity,
             message,
             faults: self.faults.clone(),
+            needs: Vec::new(),
             is_minimal: false,
             runs: self.count,
             seed: self.scenario.seed,
@@ -222,6 +223,7 @@ impl Examiner<'_> {
         Ok(Finding {
             message: Report::new(scenario, summary, Overridden::Yes, "").describe_cause(),
             faults,
+            needs: shrunk.needs,
             is_minimal: shrunk.continue_command.is_none(),
             file: Some(path),
             continue_command: shrunk.continue_command,
@@ -257,6 +259,7 @@ mod tests {
             identity: identity.to_owned(),
             message: String::new(),
             faults: BTreeSet::from([fault]),
+            needs: Vec::new(),
             is_minimal: true,
             runs: 1,
             seed: 0,

@@ -79,6 +79,9 @@ pub(crate) struct Finding {
     pub(crate) message: String,
     /// The faults of `file`.
     pub(crate) faults: BTreeSet<FaultGroup>,
+    /// The varied settings and the rare paths that `file` needs, in words.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) needs: Vec<String>,
     /// Whether the shrinker has finished, so that the failure needs these faults.
     pub(crate) is_minimal: bool,
     pub(crate) runs: u64,

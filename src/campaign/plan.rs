@@ -6,7 +6,7 @@
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::{FaultDriver, FaultScope, SharedDriver};
+use rumormill_core::internal::{FaultDriver, FaultScope, SharedDriver, with_random_rare_paths};
 
 use super::client_pauses::ClientPauseDriver;
 use super::failovers::{FailoverDriver, FailoverSettings};
@@ -128,7 +128,7 @@ impl Plan {
 
     fn to_run_of_turn(&self, protocol: &dyn Protocol, seed: u64, turn: Turn) -> PlannedRun {
         let TimedScenario { scenario, time_limit, .. } = self.scenarios.get(turn);
-        let mut run = PlannedRun::new(Scenario { seed, ..scenario.clone() });
+        let mut run = PlannedRun::new(with_random_rare_paths(Scenario { seed, ..scenario.clone() }));
         run.strategy = turn.strategy;
         run.max_restarts = self.limit_restarts(&run.scenario, turn.size);
         let has_own_opening =

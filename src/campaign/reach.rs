@@ -139,7 +139,7 @@ pub(crate) struct Reach {
     pub(crate) requests: u64,
     /// The requests that succeeded, or got an error that tells the state.
     pub(crate) served: u64,
-    /// For each condition or pattern that should occur sometimes, the number of runs with it.
+    /// For each condition or pattern that should occur sometimes, and each rare path, the number of runs with it.
     pub(crate) seen: BTreeMap<String, u64>,
     /// For each action that was drawn, how often its command has succeeded.
     pub(crate) actions: BTreeMap<String, u64>,
@@ -216,7 +216,10 @@ impl ReachCounter {
             }
         }
         let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));
-        Reach { seen: seen.collect(), ..self.reach }
+        let paths = rumormill_core::internal::rare_path_uses(summary).iter();
+        let paths =
+            paths.map(|path| (format!("the rare path `{}`", path.name), u64::from(path.taken_count > 0)));
+        Reach { seen: seen.chain(paths).collect(), ..self.reach }
     }
 }
 

@@ -119,6 +119,9 @@ pub(super) fn describe_briefly(result: &ShrinkResult, terminal: Terminal, findin
         SearchEnd::Interrupted => Some("was interrupted"),
     };
     let mut remarks = findings.remarks;
+    if !result.needs.is_empty() {
+        remarks.push(Row::text("needs", &result.needs.join(", ")));
+    }
     remarks.extend(reason.map(|reason| {
         let tried = format_count(result.candidates_tried, "scenario");
         Row::warning(&format!("the search {reason} after {tried}, so a smaller failure may exist"))
@@ -161,6 +164,9 @@ fn describe_search(result: &ShrinkResult) -> String {
         // If the scenario comes from `explore`, `before` was reported as the minimum. Explain why the shrunk one can have fewer.
         let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
         row("deviations", &format!("{before} -> {after}{note}"));
+    }
+    if !result.needs.is_empty() {
+        row("needs", &result.needs.join(", "));
     }
     let outcome = match result.end {
         SearchEnd::Finished => "; no smaller one fails the same way",

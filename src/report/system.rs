@@ -1,4 +1,7 @@
 //! What reports say about the parts of a system file: drawn settings, checks, patterns in logs, and excused exits.
+//! The drawn settings and the rare paths of a Rust node appear in the same place.
+
+use rumormill_core::internal::describe_variation;
 
 use super::terminal::{Row, join_facts};
 use crate::base::hash::IndexMap;
@@ -10,6 +13,7 @@ use crate::scenario::Scenario;
 /// Returns the facts about a run, as (label, text). A run that does not pass needs only its settings.
 pub(super) fn list_facts(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {
     let mut facts = Vec::from_iter(describe_excused_exits(summary).map(|text| ("restarted", text)));
+    facts.extend(describe_variation(scenario, summary));
     let Some(system) = &scenario.system else { return facts };
     let settings = system
         .draw_settings(scenario.seed)

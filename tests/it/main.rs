@@ -84,4 +84,5 @@ mod shrink;
 mod stdio;
 mod support;
 mod sweep;
+mod variation;
 mod why;

@@ -10,9 +10,11 @@ use super::test_failure::{describe_failure, describe_verdict, explain, is_failur
 use super::{Protocol, Summary, explicit, of, read};
 use crate::node::Node;
 use crate::scenario::Scenario;
+use crate::scenario::variation::with_random_rare_paths;
 use crate::workload::{Verdict, Workload};
 
 /// Runs a scenario with each of the seeds, and asserts that no run fails or misses a bound in `expect`.
+/// Each seed also draws the [rare paths](crate::node::Context::rare_path) of its run.
 ///
 /// ```
 /// use rumormill::protocol::gossip::Gossip; // or a node of your own
@@ -33,7 +35,7 @@ use crate::workload::{Verdict, Workload};
 #[track_caller]
 pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Range<u64>) {
     let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
-    or_panic(check_seeds(of::<N>(), &type_in_code::<N>(), scenario, seeds));
+    or_panic(check_seeds(of::<N>(), &type_in_code::<N>(), with_random_rare_paths(scenario), seeds));
 }
 
 /// Runs a saved failure once, and asserts that it no longer fails. A test that fails prints a call of this function.

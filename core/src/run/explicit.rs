@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use super::shrink::record::RunRecord;
+use super::variation::rare_path_uses;
 use super::{DrawnSchedule, Protocol, Summary};
 use crate::base::id::ClientId;
 use crate::base::time::Time;
@@ -12,9 +13,13 @@ use crate::sim::{Observer, TraceEvent, WhenBusy};
 
 /// Returns an equivalent scenario that lists its operations, faults and group members instead of drawing them. The run is the same.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
-    let mut recorder = ExplicitRecorder::new(protocol, scenario);
-    let summary = recorder.needs_run().then(|| protocol.run(scenario, None, Some(&mut recorder)));
-    recorder.finish(scenario, summary.as_ref()).scenario
+    ExplicitRecorder::new(protocol, scenario).run_and_finish(protocol, scenario)
+}
+
+/// Like [`explicit`], but makes no run only to learn the rare paths. They may then stay random.
+pub(super) fn explicit_schedule(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
+    let recorder = ExplicitRecorder { draws_rare_paths: false, ..ExplicitRecorder::new(protocol, scenario) };
+    recorder.run_and_finish(protocol, scenario)
 }
 
 /// Returns the scenario to show an observer. A fault that reacts may be cut short, so only after a run is it known how long each lasts.
@@ -43,6 +48,7 @@ pub struct ExplicitRecorder {
     resolved: Option<Scenario>,
     schedule: DrawnSchedule,
     reacts: bool,
+    draws_rare_paths: bool,
     record: RunRecord,
     /// The requests as they were sent, each with the index of its operation.
     sent: Vec<(usize, ExplicitOperation)>,
@@ -56,20 +62,26 @@ impl ExplicitRecorder {
         ExplicitRecorder {
             resolved,
             reacts: scenario.reacts(),
+            draws_rare_paths: scenario.protocol.draws_rare_paths(),
             record: RunRecord::new(scenario),
             schedule,
             sent: Vec::new(),
         }
     }
 
-    /// Returns whether the recorder must observe a run, because faults react or requests move.
+    /// Returns whether the recorder must observe a run, because faults react, requests move, or rare paths are drawn.
     pub fn needs_run(&self) -> bool {
-        self.reacts || self.moves_requests()
+        self.reacts || self.draws_rare_paths || self.moves_requests()
     }
 
     /// If a free client takes over the request of a busy one, only a run shows which client sends each request, and when.
     fn moves_requests(&self) -> bool {
         matches!(self.schedule.when_busy, WhenBusy::NextFree | WhenBusy::AnyFree)
+    }
+
+    fn run_and_finish(mut self, protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
+        let summary = self.needs_run().then(|| protocol.run(scenario, None, Some(&mut self)));
+        self.finish(scenario, summary.as_ref()).scenario
     }
 
     /// Returns the explicit form of the scenario that the recorder was made for. `summary` is that of the observed run, if any.
@@ -80,7 +92,7 @@ impl ExplicitRecorder {
             self.schedule.operations.into_iter().enumerate().unzip()
         };
         let scenario = self.resolved.as_ref().unwrap_or(scenario);
-        let scenario = Scenario {
+        let mut scenario = Scenario {
             operations: Some(operations),
             faults: summary
                 .filter(|_| self.reacts)
@@ -92,6 +104,7 @@ impl ExplicitRecorder {
             groups: groups::with_explicit_nodes(scenario),
             ..scenario.clone()
         };
+        scenario.protocol.fix_variation(scenario.seed, summary.map(rare_path_uses));
         ExplicitScenario { scenario, run_indices, record: self.record }
     }
 }

@@ -31,6 +31,7 @@ pub mod strategy;
 pub(crate) mod summary;
 mod test_failure;
 pub(crate) mod type_erasure;
+pub(crate) mod variation;
 pub(crate) mod warnings;
 #[doc(hidden)]
 pub mod why;

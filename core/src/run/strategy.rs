@@ -29,6 +29,7 @@
 //! ```
 
 use std::fmt;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use proptest::prelude::RngExt as _;
@@ -38,12 +39,15 @@ use proptest::test_runner::TestRunner;
 use crate::node::Node;
 use crate::run::cluster::or_panic;
 use crate::run::determinism::check_scenario;
+use crate::run::explicit::explicit_schedule;
 use crate::run::panics::QuietThread;
 use crate::run::shrink::Shrinker;
 use crate::run::shrink::search::shrink_in_test;
 use crate::run::test_failure::{ScenarioFile, VIEW, describe_failure, explain, is_failure, type_in_code};
-use crate::run::{Protocol, Summary, explicit, of, read};
+use crate::run::variation::rare_path_uses;
+use crate::run::{Protocol, Summary, of, read};
 use crate::scenario::Scenario;
+use crate::scenario::variation::with_random_rare_paths;
 use crate::workload::Workload;
 
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
@@ -54,14 +58,15 @@ pub struct Storms {
     template: Storm,
 }
 
-/// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults of the nemesis and random
-/// partitions differ in each case. The first storm and any failing storm are run twice. The test panics if the two runs differ.
+/// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults, varied settings and
+/// rare paths differ in each case. The first storm and any failing storm are run twice. The test panics if the two runs differ.
 ///
 /// # Panics
 /// If the text is not a valid scenario for the node. The message contains the error with its position, as from `rumormill check`.
 #[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
-    let template = Storm::from_scenario::<N>(scenario);
+    let written = Storm::from_scenario::<N>(scenario);
+    let template = written.with_scenario(with_random_rare_paths(written.scenario.clone()));
     Storms { template, checks_determinism: true, is_first_storm: AtomicBool::new(true) }
 }
 
@@ -84,7 +89,10 @@ impl fmt::Debug for Storms {
 /// `{:?}` prints its scenario file. `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it in `failures/`.
 #[derive(Clone)]
 pub struct Storm {
+    /// Its rare paths may still be random, because only a run shows their names.
     scenario: Scenario,
+    /// The same with these paths written out. Most properties never ask for it, which saves that run.
+    with_listed_paths: OnceLock<Scenario>,
     protocol: &'static dyn Protocol,
     node_type: fn() -> String,
 }
@@ -97,7 +105,12 @@ impl Storm {
     #[track_caller]
     pub fn from_scenario<N: Node<Workload: Workload>>(scenario: &str) -> Storm {
         let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
-        Storm { scenario, protocol: of::<N>(), node_type: type_in_code::<N> }
+        Storm {
+            scenario,
+            with_listed_paths: OnceLock::new(),
+            protocol: of::<N>(),
+            node_type: type_in_code::<N>,
+        }
     }
 
     /// Runs and judges the scenario. A panic of a node is not printed, but is the problem of the run.
@@ -108,13 +121,25 @@ impl Storm {
 
     /// Returns the scenario.
     pub fn scenario(&self) -> &Scenario {
-        &self.scenario
+        if !self.scenario.protocol.draws_rare_paths() {
+            return &self.scenario;
+        }
+        self.with_listed_paths.get_or_init(|| {
+            let mut scenario = self.scenario.clone();
+            scenario.protocol.fix_variation(scenario.seed, Some(rare_path_uses(&self.run())));
+            scenario
+        })
+    }
+
+    fn with_scenario(&self, scenario: Scenario) -> Storm {
+        Storm { scenario, with_listed_paths: OnceLock::new(), ..*self }
     }
 }
 
 impl fmt::Debug for Storm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Storm { scenario, protocol, node_type } = self;
+        let Storm { protocol, node_type, .. } = self;
+        let scenario = self.scenario();
         // proptest uses the plain form for every case if it caches results, and for a comment in its file of failures.
         if !f.alternate() {
             return write!(f, "a scenario:\n{}", scenario.to_concise_json());
@@ -138,7 +163,7 @@ impl Strategy for Storms {
         let Storms { template, checks_determinism, is_first_storm } = self;
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
-        let original = Storm { scenario: explicit(template.protocol, &scenario), ..*template };
+        let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
         if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
             or_panic(check_scenario(original.protocol, &original.scenario));
         }
@@ -173,7 +198,8 @@ impl StormTree {
     /// Begins to shrink a storm for which the test has failed. If the workload's judge fails the storm too, it is shrunk completely here.
     /// Otherwise only the test can tell whether a candidate fails, so proptest must drive the search.
     fn start_search(&self) -> StormSearch {
-        let Storm { protocol, ref scenario, .. } = self.original;
+        let protocol = self.original.protocol;
+        let scenario = self.original.scenario();
         let _quiet = QuietThread::begin();
         if self.checks_determinism {
             or_panic(check_scenario(protocol, scenario));
@@ -194,7 +220,7 @@ impl ValueTree for StormTree {
             StormSearch::ByJudge(smallest) => smallest,
             StormSearch::ByProperty(shrinker) => shrinker.candidate().unwrap_or_else(|| shrinker.smallest()),
         };
-        Storm { scenario: scenario.clone(), ..self.original }
+        self.original.with_scenario(scenario.clone())
     }
 
     /// Called when the property fails for the current storm.
@@ -220,7 +246,7 @@ impl ValueTree for StormTree {
             // The shrunk storm fails the judge but satisfies the property. Shrink the original again, guided by the property.
             StormSearch::ByJudge(_) => {
                 self.search =
-                    StormSearch::ByProperty(Box::new(Shrinker::new(self.original.scenario.clone())));
+                    StormSearch::ByProperty(Box::new(Shrinker::new(self.original.scenario().clone())));
                 true
             }
             StormSearch::ByProperty(shrinker) if shrinker.candidate().is_none() => false,
@@ -239,8 +265,11 @@ mod tests {
 
     use super::*;
     use crate::base::id::NodeId;
+    use crate::base::time::Span;
+    use crate::node::{Call, Context};
     use crate::protocol::gossip::Gossip;
     use crate::workload::Verdict;
+    use crate::workload::echo::{Echo, Request, Response};
 
     fn scenario(anti_entropy: &str) -> String {
         format!(
@@ -298,6 +327,50 @@ mod tests {
         let Err(TestError::Fail(_, storm)) = result else { panic!("n3 is asked again and again") };
         assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 2, "{storm:?}");
         assert_eq!((storm.scenario().faults.len(), storm.scenario().members().present_count()), (0, 1));
+    }
+
+    /// Panics on a rare path. It also checks that asking changes no random number, and that paths end with the storm.
+    struct Fragile;
+
+    impl Node for Fragile {
+        type Workload = Echo;
+        type Config = ();
+        type Message = ();
+        type Timer = ();
+        type Durable = ();
+
+        fn start(_: &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
+            ctx.set_timer((), Span::from_secs(3));
+            Fragile
+        }
+        fn on_request(&mut self, Request::Echo { echo }: Request, call: Call, ctx: &mut Context<'_, Self>) {
+            let before = ctx.rng().clone();
+            _ = ctx.rare_path("harmless");
+            assert!(before == *ctx.rng() && !ctx.rare_path("fatal"));
+            ctx.reply(call, Response::EchoOk { echo });
+        }
+        fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+        fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+            assert!(!ctx.rare_path("late"));
+        }
+        fn durable(&self) -> &() {
+            &()
+        }
+    }
+
+    #[test]
+    fn storms_draw_rare_paths_and_shrink_to_the_one_that_matters() {
+        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "fragile": {} }, "workload": { "echo": { "time_limit": "2s" } } }"#;
+        let result = TestRunner::new(config()).run(&storms::<Fragile>(text), |storm| {
+            prop_assert_eq!(storm.run().verdict, Verdict::Pass);
+            Ok(())
+        });
+        let Err(TestError::Fail(_, storm)) = result else { panic!("some storm takes the fatal path") };
+        assert_eq!(Vec::from_iter(storm.scenario().protocol.list_rare_paths().into_keys()), ["fatal"]);
+
+        let others = text.replace("{}", r#"{ "@rare_paths": { "late": 1, "harmless": 1 } }"#);
+        let summary = Storm::from_scenario::<Fragile>(&others).run();
+        assert_eq!((summary.verdict, summary.warnings), (Verdict::Pass, Vec::new()));
     }
 
     const RELEASED: &str = r#"{

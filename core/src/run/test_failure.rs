@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::neighbours::add_neighbours;
 use super::panics::QuietThread;
+use super::variation::list_needed_variation;
 use super::{Protocol, Summary};
 use crate::base::hash::hash_of;
 use crate::base::text::{escape_invisible, printable, shell_word, truncate_chars};
@@ -37,7 +38,9 @@ pub(super) fn describe_failure(
     let expect = Expect { bounds: bounds.collect(), ..Expect::default() };
     let file = ScenarioFile::new(Scenario { expect, ..scenario.clone() }.to_concise_json());
     let (test, explanation) = (file.regression_test(node_type), explain(protocol, scenario, summary));
-    format!("{test}\n{explanation}\n{}", file.save(&[REGRESS, VIEW]))
+    let needs = list_needed_variation(protocol, scenario, summary);
+    let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
+    format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
 }
 
 /// Returns the diagram of a run, and its verdict with a sentence.

@@ -11,6 +11,7 @@ use super::panics::{RunEnd, catch_node_panic};
 use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery, check_simulation};
 use super::snapshot_cache::SnapshotCache;
 use super::summary::{list_nodes_without_clients, passes, summarize_excusing};
+use super::variation::record_rare_paths;
 use super::{DrawnSchedule, Judgement, METRICS, Protocol, RepeatedRuns, SnapshotUnsupported, Summary};
 use crate::base::id::Members;
 use crate::base::rng::Reseed;
@@ -21,6 +22,7 @@ use crate::node::{EventOf, Node, Violation};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
+use crate::scenario::variation::to_rare_path_switch;
 use crate::scenario::{Choice, ExplicitOperation, Scenario, roles};
 use crate::sim::continuation::with_next_observer;
 use crate::sim::deviations::Deviation;
@@ -141,10 +143,17 @@ fn build_sim<'a, N: Node<Workload: Workload>>(
     setup: Setup<N>,
     has_digest: bool,
 ) -> JudgedSim<'a, N> {
-    let collector = new_collector::<N>(scenario, &setup.members);
     let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, None);
-    let sim = with_reactor(Sim::new(setup, collector), reactor).check_serialization();
+    let sim = with_reactor(new_sim(scenario, setup), reactor).check_serialization();
     if has_digest { sim } else { sim.without_digest() }
+}
+
+fn new_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario, setup: Setup<N>) -> JudgedSim<'a, N> {
+    let collector = new_collector::<N>(scenario, &setup.members);
+    let rare_paths = to_rare_path_switch(scenario, setup.storm_end);
+    let mut sim = Sim::new(setup, collector);
+    sim.set_rare_paths(rare_paths);
+    sim
 }
 
 /// Creates the workload's event collector, configured with the regions and without the nodes that fail permanently.
@@ -218,6 +227,7 @@ impl RunPlan {
             summary.pass_by_invariants();
         }
         summary.set_disk_counters(sim.disk_counters());
+        record_rare_paths(&mut summary, sim.rare_paths());
         if let Some(problem) = &problem {
             summary.set_evidence(problem.clone(), stop_evidence(sim, problem, settled));
         }
@@ -328,8 +338,9 @@ struct TypedRuns<'a, N: Node<Workload: Workload>> {
 impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
     fn sim(&self, deviations: &[Deviation]) -> JudgedSim<'static, N> {
         let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-        let collector = new_collector::<N>(&self.scenario, &setup.members);
-        Sim::new(setup, collector).with_serialization_check(self.serialization_check.clone()).without_digest()
+        new_sim(&self.scenario, setup)
+            .with_serialization_check(self.serialization_check.clone())
+            .without_digest()
     }
 
     fn judge_in_full(&self, deviations: &[Deviation]) -> Judgement {

@@ -221,6 +221,7 @@ impl Summary {
     pub(super) fn with_setting_warnings(mut self, scenario: &Scenario, review: &SettingsReview) -> Summary {
         let name = &scenario.protocol.name;
         self.warnings.extend(review.warnings.iter().map(|warning| format!("protocol.{name}.{warning}")));
+        self.warnings.extend(super::variation::list_unknown_paths(scenario, &self));
         self
     }
 

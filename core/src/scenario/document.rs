@@ -10,6 +10,7 @@ use serde_json::value::RawValue;
 
 use crate::base::text::truncate_chars;
 
+mod edit;
 mod error;
 mod lenient;
 mod nulls;

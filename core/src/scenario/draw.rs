@@ -70,7 +70,7 @@ impl Scenario {
         Setup {
             memory: N::Workload::memory,
             ..self.setup_for(
-                parse_config(&self.protocol),
+                parse_config(&self.protocol.to_drawn(self.seed)),
                 self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>()),
             )
         }
@@ -83,7 +83,10 @@ impl Scenario {
 
     /// Returns what protocol `N` says about its settings.
     pub(crate) fn review_settings<N: Node>(&self) -> SettingsReview {
-        SettingsReview::of::<N>(&parse_config(&self.protocol), Some(self.members().present_count()))
+        SettingsReview::of::<N>(
+            &parse_config(&self.protocol.to_drawn(self.seed)),
+            Some(self.members().present_count()),
+        )
     }
 
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.

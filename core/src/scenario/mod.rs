@@ -43,6 +43,7 @@ pub(crate) mod system;
 pub mod tested_program;
 mod types;
 mod validation;
+pub(crate) mod variation;
 
 use document::{Document, Item, Raw, ScenarioError};
 use expect::Expect;

@@ -4,7 +4,7 @@
 
 use super::document::{Document, Item, Raw, ScenarioError, nearest};
 use super::expect::{Bound, Bounds, ParseBoundError};
-use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario};
+use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario, variation};
 use crate::base::figure::Figure;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
@@ -15,7 +15,7 @@ use crate::workload::load::Load;
 use crate::workload::{Verdict, Workload, has_sized_values, has_unused_size};
 
 /// Reads the settings of a protocol, and returns them with all defaults written out.
-type SettingsReader = fn(&Item) -> Result<Raw, ScenarioError>;
+pub(super) type SettingsReader = fn(&Item) -> Result<Raw, ScenarioError>;
 
 /// Decodes a request from its type and its JSON body, and serializes it again.
 type RequestRoundTrip = fn(&str, &str) -> Result<String, DecodeError>;
@@ -89,8 +89,9 @@ impl Scenario {
     ) -> Result<Scenario, ScenarioError> {
         let name = &self.protocol.name;
         let settings = document.root().find("protocol").and_then(|protocol| protocol.child(name));
-        let config = read_settings(settings.expect("the protocol is in the document"))
-            .map_err(|error| document.locate_error(error.under_key(name).under_key("protocol")))?;
+        let config =
+            variation::read_settings(settings.expect("the protocol is in the document"), read_settings)
+                .map_err(|error| document.locate_error(error.under_key(name).under_key("protocol")))?;
         Ok(Scenario { protocol: Choice { name: name.clone(), config }, ..self.clone() })
     }
 

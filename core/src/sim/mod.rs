@@ -10,6 +10,7 @@
 
 use std::sync::Arc;
 
+use rumormill_node::internal::{RarePathSwitch, with_rare_paths};
 use serde::Serialize;
 
 use crate::base::id::{Members, NodeId};
@@ -132,6 +133,8 @@ pub struct Sim<'a, N: Node, W = ()> {
     timer_generation: u64,
     /// `None` while a handler runs and while its effects are applied.
     outbox: Option<Box<Outbox<N>>>,
+    /// The switch that `outbox` has, too.
+    rare_paths: Option<RarePathSwitch>,
     active_handler: Option<(NodeId, &'static str)>,
 
     // Messages between nodes, in the order in which `messages.rs` uses the fields.
@@ -242,6 +245,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 reacts: false,
             },
             livelock: LivelockCheck::new(),
+            rare_paths: None,
             active_handler: None,
             has_started: false,
             backlogs: Backlogs::default(),
@@ -267,7 +271,19 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     /// Makes handlers write their notes to `log`.
     pub(crate) fn write_notes_to(&mut self, log: &LogQueue) {
-        self.outbox = Some(Box::new(Outbox::with_log(log)));
+        self.outbox = Some(Box::new(with_rare_paths(Outbox::with_log(log), self.rare_paths.clone())));
+    }
+
+    /// Lets handlers take rare paths.
+    pub(crate) fn set_rare_paths(&mut self, switch: Option<RarePathSwitch>) {
+        if let Some(outbox) = &mut self.outbox {
+            **outbox = with_rare_paths(std::mem::take(outbox), switch.clone());
+        }
+        self.rare_paths = switch;
+    }
+
+    pub(crate) fn rare_paths(&self) -> Option<&RarePathSwitch> {
+        self.rare_paths.as_ref()
     }
 
     /// Reports the log lines since the last event to the observer.

@@ -1,5 +1,7 @@
 //! Snapshots of a running cluster. A search whose runs all begin alike resumes them from a snapshot, instead of repeating the beginning.
 
+use rumormill_node::internal::{RarePathSwitch, with_rare_paths};
+
 use super::{RunOutcome, Sim};
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
@@ -17,6 +19,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             hosts.push(host.snapshot()?);
         }
         let (clients, collector) = (self.clients.snapshot()?, self.collector.snapshot()?);
+        let rare_paths = self.rare_paths.as_ref().map(RarePathSwitch::snapshot);
         Some(Sim {
             now,
             bounds,
@@ -40,7 +43,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             adjusts_deliveries,
             timeout,
             timer_generation,
-            outbox: Some(Box::new(Outbox::new())),
+            outbox: Some(Box::new(with_rare_paths(Outbox::new(), rare_paths.clone()))),
+            rare_paths,
             counters,
             active_handler,
             has_started,

@@ -96,6 +96,22 @@ impl<'a, N: Node> Context<'a, N> {
         self.stream.get_or_insert_with(|| env.stream())
     }
 
+    /// Returns whether to take a path that is correct but rarely needed, such as an early snapshot:
+    /// `if log.len() > 10_000 || ctx.rare_path("early snapshot") { .. }`.
+    ///
+    /// Hunts and property tests switch on some paths in each run, and then often answer yes until the faults end.
+    /// Other simulations do so only if their scenario says it. Outside the simulator, the answer is always no.
+    /// Asking does not change the numbers of [`rng`](Context::rng).
+    #[must_use]
+    pub fn rare_path(&mut self, name: &'static str) -> bool {
+        let Some(switch) = &self.outbox.rare_paths.0 else { return false };
+        let is_taken = switch.decide(name, &mut self.env);
+        if is_taken {
+            self.note(format_args!("takes the rare path `{name}`"));
+        }
+        is_taken
+    }
+
     /// Appends `k` distinct random peers to `picked`.
     ///
     /// It never picks this node, `except`, or a peer that is already in `picked`. If only `k` peers or fewer are left, it appends all of

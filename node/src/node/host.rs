@@ -7,6 +7,7 @@ use std::hash::Hash;
 use super::file_operation::FileOperation;
 use super::kernel::ThreadStall;
 use super::log::{LogQueue, NoteSink};
+use super::rare_paths::SwitchSlot;
 use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node, SyncRequest};
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
@@ -138,6 +139,7 @@ pub struct Outbox<N: Node> {
     pub syncs: Vec<SyncRequest<N>>,
     #[doc(hidden)]
     pub notes: NoteSink,
+    pub(crate) rare_paths: SwitchSlot,
 }
 
 /// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
@@ -172,6 +174,7 @@ impl<N: Node> Outbox<N> {
             next_reply: 0,
             syncs: Vec::new(),
             notes: NoteSink(None),
+            rare_paths: SwitchSlot(None),
         }
     }
 
@@ -233,7 +236,14 @@ impl<N: Node> Outbox<N> {
         }
         let effects = self.effects.split_off(effects_before);
         let receivers = self.receivers.split_off(receivers_before);
-        Some(Box::new(Outbox { effects, receivers, next_reply: 0, syncs, notes: self.notes.clone() }))
+        Some(Box::new(Outbox {
+            effects,
+            receivers,
+            next_reply: 0,
+            syncs,
+            notes: self.notes.clone(),
+            rare_paths: self.rare_paths.clone(),
+        }))
     }
 
     /// Removes all effects after the host has applied them.

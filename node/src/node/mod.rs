@@ -36,6 +36,7 @@ pub(crate) mod log_files;
 pub(crate) mod machine_settings;
 #[doc(hidden)]
 pub mod program_disks;
+pub(crate) mod rare_paths;
 pub(crate) mod roles;
 #[doc(hidden)]
 pub mod service;

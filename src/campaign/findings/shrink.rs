@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rumormill_core::internal::{
-    Fingerprint, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours,
+    Fingerprint, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours, list_needed_variation,
 };
 
 use super::budget::Budget;
@@ -76,6 +76,8 @@ pub(crate) struct ShrinkResult {
     pub(crate) timeline: Timeline,
     /// The judge and the kind of failure, which both runs share.
     pub(crate) fingerprint: String,
+    /// The varied settings and the rare paths that the smallest run needs, in words.
+    pub(crate) needs: Vec<String>,
     pub(crate) end: SearchEnd,
     /// Number of smaller scenarios that were tried. If the search has finished, it does not depend on `--jobs`.
     pub(crate) candidates_tried: u64,
@@ -193,6 +195,11 @@ pub(crate) fn search(
     let file = shell_word(&from_os(path.as_os_str()));
     let mut result = ShrinkResult {
         subject,
+        needs: if interrupt.is_set() {
+            Vec::new()
+        } else {
+            list_needed_variation(protocol, &smallest, &after)
+        },
         rerun_command: run_command(protocol, &smallest, &file),
         program_options: protocol.arguments().to_owned(),
         continue_command: (end != SearchEnd::Finished)

@@ -63,7 +63,8 @@ pub(crate) fn format_hunt(
 
 /// Returns words such as "value lost · in 3 runs · needs a crash and a cut".
 pub(crate) fn describe_finding(finding: &Finding) -> String {
-    let names: Vec<&str> = finding.faults.iter().map(|group| group.names()[1]).collect();
+    let mut names: Vec<&str> = finding.faults.iter().map(|group| group.names()[1]).collect();
+    names.extend(finding.needs.iter().map(String::as_str));
     let faults = match (names.is_empty(), finding.is_minimal) {
         (true, _) => "needs no fault".to_owned(),
         (false, true) => format!("needs {}", names.join(", ")),

@@ -13,9 +13,11 @@ use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
 use crate::node::Node;
 use crate::node::log::LogQueue;
-use crate::run::{explicit, of, read};
+use crate::run::explicit::explicit_schedule;
+use crate::run::{of, read};
 use crate::scenario::document::Raw;
 use crate::scenario::groups::NodeGroup;
+use crate::scenario::variation::to_rare_path_switch;
 use crate::scenario::{Scenario, TopologySeed};
 use crate::sim::bandwidth::Bandwidth;
 use crate::sim::fault::Nemesis;
@@ -147,7 +149,21 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
     /// Sets the protocol's configuration.
     pub fn config(mut self, config: &N::Config) -> Self {
+        let rare_paths = self.scenario.protocol.list_rare_paths();
         self.scenario.protocol.config = Raw::of_config(config);
+        self.scenario.protocol.set_rare_paths(&rare_paths);
+        self
+    }
+
+    /// Lets the nodes take a [rare path](crate::node::Context::rare_path) with this probability.
+    ///
+    /// # Panics
+    /// If the probability is not a number from 0 to 1.
+    #[track_caller]
+    pub fn rare_path(mut self, name: &str, probability: f64) -> Self {
+        let mut rare_paths = self.scenario.protocol.list_rare_paths();
+        rare_paths.insert(name.to_owned(), to_chance(probability));
+        self.scenario.protocol.set_rare_paths(&rare_paths);
         self
     }
 
@@ -192,7 +208,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     pub fn start(self) -> Cluster<N> {
         let text = self.scenario.to_concise_json();
         let validated = or_panic(read(of::<N>(), "the cluster", &text));
-        let scenario = explicit(of::<N>(), &validated);
+        let scenario = explicit_schedule(of::<N>(), &validated);
         let names = scenario.show_roles::<N>();
         let mut sim = build_sim::<N>(&scenario);
         let log = LogQueue::default();
@@ -219,7 +235,10 @@ pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) ->
     setup.operations.retain(|operation| operation.phase == Phase::Storm);
     setup.when_busy = WhenBusy::StandIn;
     let collector = N::Workload::witness(&setup.members);
-    Sim::new(setup, collector).check_serialization()
+    let mut sim = Sim::new(setup, collector).check_serialization();
+    // The storm of such a cluster lasts as long as its test.
+    sim.set_rare_paths(to_rare_path_switch(scenario, Time::MAX));
+    sim
 }
 
 #[track_caller]

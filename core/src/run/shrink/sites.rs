@@ -44,6 +44,8 @@ pub(super) enum Setting {
     Operation(usize),
     /// The fault with this index, removed together with a change that may keep the timing of the failure.
     FaultRemoval(usize),
+    /// The varied settings and the rare paths of a Rust node.
+    Variation,
     /// The end of the storm.
     TimeLimit,
 }
@@ -76,7 +78,8 @@ impl Setting {
         };
         let gap = |i| if i + 1 < instants(scenario).len() { Setting::Gap(i) } else { Setting::Network };
         Some(match self {
-            Setting::TimeLimit => Setting::ClusterShape,
+            Setting::TimeLimit => Setting::Variation,
+            Setting::Variation => Setting::ClusterShape,
             Setting::ClusterShape => Setting::AllGaps,
             Setting::AllGaps => gap(0),
             Setting::Gap(i) => gap(i + 1),
@@ -108,6 +111,7 @@ impl Setting {
                     propose(&|copy| copy.profile = Profile::Ideal);
                 }
             }
+            Setting::Variation => return crate::run::variation::list_simpler(scenario),
             Setting::Disk if scenario.disk.is_default() => {}
             Setting::Disk => {
                 propose(&|copy| copy.disk.sync = DiskConfig::default().sync);

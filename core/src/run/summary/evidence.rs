@@ -1,5 +1,7 @@
 //! Turns the citations of a judge into evidence, and keeps the evidence of a run's problems.
 
+use rumormill_node::internal::RarePathUse;
+
 use serde_json::json;
 
 use super::Summary;
@@ -31,6 +33,8 @@ pub struct EvidenceTable {
     pub(super) by_problem: IndexMap<Problem, Evidence>,
     /// The unanswered final requests. Whether they are problems is decided when the history is gone.
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
+    /// The rare paths about which the nodes have asked.
+    pub(in crate::run) rare_paths: Vec<RarePathUse>,
 }
 
 impl Summary {
@@ -70,7 +74,7 @@ impl Summary {
     /// An engine calls this once after [`summarize`](super::summarize), which knows only the positions in the history.
     #[doc(hidden)]
     pub fn number_operations(&mut self, operations: impl FnOnce() -> Vec<usize>) {
-        let EvidenceTable { by_problem, unanswered } = &mut self.evidence_table;
+        let EvidenceTable { by_problem, unanswered, .. } = &mut self.evidence_table;
         if by_problem.is_empty() && unanswered.is_empty() {
             return;
         }

@@ -1,0 +1,96 @@
+//! What reports and the shrinker do with the varied settings and the rare paths of a Rust node.
+
+use rumormill_node::internal::{RarePathSwitch, RarePathUse};
+
+use super::panics::QuietThread;
+use super::{Protocol, Summary};
+use crate::base::ratio::Chance;
+use crate::base::text::format_count;
+use crate::scenario::Scenario;
+use crate::scenario::document::nearest;
+
+/// Returns the rare paths about which the nodes of a run have asked. Empty if the run has switched on none.
+pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
+    &summary.evidence_table.rare_paths
+}
+
+pub(super) fn record_rare_paths(summary: &mut Summary, switch: Option<&RarePathSwitch>) {
+    summary.evidence_table.rare_paths = switch.map(RarePathSwitch::list_uses).unwrap_or_default();
+}
+
+/// Returns a warning for each listed path about which no node has asked, because its name may be misspelt.
+pub(super) fn list_unknown_paths(scenario: &Scenario, summary: &Summary) -> Vec<String> {
+    let asked: Vec<&str> = rare_path_uses(summary).iter().map(|path| path.name).collect();
+    let describe = |name: String| {
+        let hint =
+            nearest(&name, &asked).map(|other| format!("; did you mean `{other}`?")).unwrap_or_default();
+        format!("no node asked for the rare path `{name}`{hint}")
+    };
+    let listed = scenario.protocol.list_rare_paths().into_keys();
+    listed.filter(|name| !asked.contains(&name.as_str())).map(describe).collect()
+}
+
+/// Returns the drawn settings of a run and the rare paths that it took, as (label, text).
+pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {
+    let settings = scenario.protocol.list_varied(scenario.seed).into_iter().map(|setting| setting.describe());
+    let taken = rare_path_uses(summary).iter().filter(|path| path.taken_count > 0);
+    let paths = taken.map(|path| format!("{} ({})", path.name, format_count(path.taken_count, "time")));
+
+    let mut facts = vec![
+        ("settings", Vec::from_iter(settings).join(" · ")),
+        ("rare paths", Vec::from_iter(paths).join(" · ")),
+    ];
+    facts.retain(|(_, text)| !text.is_empty() && scenario.program.is_none());
+    facts
+}
+
+/// Returns the candidates of the shrinker: without a path, with an earlier value of a setting, or with a path
+/// that is always taken. Such a path no longer depends on the times of requests, so these can shrink.
+pub(super) fn list_simpler(scenario: &Scenario) -> Vec<Scenario> {
+    let paths = scenario.protocol.list_rare_paths();
+    let mut candidates = Vec::from_iter(paths.keys().map(|name| with_chance(scenario, name, Chance::NEVER)));
+    for (index, setting) in scenario.protocol.list_varied(scenario.seed).iter().enumerate() {
+        let earlier = setting.values.iter().take_while(|value| **value != setting.drawn);
+        candidates.extend(earlier.map(|value| with_value(scenario, index, value)));
+    }
+    let uncertain = paths.iter().filter(|(_, chance)| **chance != Chance::ALWAYS);
+    candidates.extend(uncertain.map(|(name, _)| with_chance(scenario, name, Chance::ALWAYS)));
+    candidates
+}
+
+/// Names what a failure needs: each setting with another listed value that avoids it, and each rare path
+/// without which it does not occur. This takes up to one run for each value and path.
+pub fn list_needed_variation(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Vec<String> {
+    let _quiet = QuietThread::begin();
+    let failure = summary.fingerprint(scenario);
+    let is_cured = |other: Scenario| protocol.run_without_digest(&other).fingerprint(&other) != failure;
+
+    let mut needs = Vec::new();
+    for (index, setting) in scenario.protocol.list_varied(scenario.seed).iter().enumerate() {
+        let mut others = setting.values.iter().filter(|value| **value != setting.drawn);
+        if others.any(|value| is_cured(with_value(scenario, index, value))) {
+            needs.push(setting.describe());
+        }
+    }
+    for name in scenario.protocol.list_rare_paths().keys() {
+        if is_cured(with_chance(scenario, name, Chance::NEVER)) {
+            needs.push(format!("the rare path `{name}`"));
+        }
+    }
+    needs
+}
+
+fn with_value(scenario: &Scenario, index: usize, json: &str) -> Scenario {
+    let mut copy = scenario.clone();
+    copy.protocol.fix_varied(index, json);
+    copy
+}
+
+fn with_chance(scenario: &Scenario, name: &str, chance: Chance) -> Scenario {
+    let mut chances = scenario.protocol.list_rare_paths();
+    chances.insert(name.to_owned(), chance);
+    chances.retain(|_, chance| *chance != Chance::NEVER);
+    let mut copy = scenario.clone();
+    copy.protocol.set_rare_paths(&chances);
+    copy
+}

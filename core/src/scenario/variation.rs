@@ -1,0 +1,226 @@
+//! What differs between the runs of a Rust node: settings with listed values, and rare paths.
+//!
+//! Both are written among the settings of the protocol, so they go wherever those go, and vanish if another
+//! protocol replaces it. Their keys begin with `@`, unlike any field in Rust. The node never sees them.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use rumormill_node::internal::{RarePathChances, RarePathSwitch, RarePathUse};
+
+use super::document::{Document, Item, Raw, ScenarioError};
+use super::types::SettingsReader;
+use super::{Choice, Scenario};
+use crate::base::hash::stable_hash;
+use crate::base::ratio::Chance;
+use crate::base::rng::Key;
+use crate::base::time::Time;
+
+/// The key of an object that stands for one of a list of values.
+const VARY: &str = "@vary";
+/// The key that fixes the value of such an object.
+const DRAWN: &str = "@drawn";
+/// The key for the probabilities of rare paths.
+const RARE_PATHS: &str = "@rare_paths";
+/// The JSON of that key if the seed draws them.
+const RANDOM: &str = "\"random\"";
+
+/// Maximum number of combinations of listed values. Each is checked when the scenario is read.
+const MAX_COMBINATIONS: usize = 20_000;
+
+/// A setting with listed values, which are JSON texts.
+pub(crate) struct VariedSetting {
+    path: String,
+    pub(crate) values: Vec<String>,
+    pub(crate) drawn: String,
+}
+
+impl VariedSetting {
+    /// Returns words such as "batch=8".
+    pub(crate) fn describe(&self) -> String {
+        let value = self.drawn.trim_matches('"');
+        if self.path.is_empty() { value.to_owned() } else { format!("{}={value}", self.path) }
+    }
+}
+
+/// Checks the settings of a protocol in every combination, and returns them as a checked scenario has them.
+///
+/// Defaults are written out only if no setting varies, because they may depend on it.
+pub(super) fn read_settings(written: &Item, read: SettingsReader) -> Result<Raw, ScenarioError> {
+    let mut settings = written.clone();
+    let rare_paths = settings.take_field(RARE_PATHS);
+    if let Some(item) = &rare_paths {
+        read_chances(item).map_err(|error| error.under_key(RARE_PATHS))?;
+    }
+    let mut lists = Vec::new();
+    for (path, object) in settings.find_objects_with(VARY) {
+        lists.push(
+            read_values(object)
+                .map_err(|error| if path.is_empty() { error } else { error.under_key(&path) })?,
+        );
+    }
+
+    if lists.is_empty() {
+        let filled = read(&settings)?;
+        let Some(item) = rare_paths else { return Ok(filled) };
+        let mut filled = parse(&filled);
+        filled.put_field(RARE_PATHS, &item.json());
+        return Ok(Raw(filled.json()));
+    }
+
+    let count = lists.iter().map(Vec::len).fold(1, usize::saturating_mul);
+    if count > MAX_COMBINATIONS {
+        let text = format!(
+            "the lists of `{VARY}` have more than {MAX_COMBINATIONS} combinations; list fewer values"
+        );
+        return Err(ScenarioError::at("", text));
+    }
+    for mut number in 0..count {
+        let mut combination = settings.clone();
+        for ((_, object), values) in combination.find_objects_with(VARY).into_iter().zip(&lists) {
+            *object = values[number % values.len()].clone();
+            number /= values.len();
+        }
+        read(&combination)?;
+    }
+    Ok(Raw(written.json()))
+}
+
+fn read_values(object: &Item) -> Result<Vec<Item>, ScenarioError> {
+    if let Some(key) = object.keys().into_iter().find(|key| ![VARY, DRAWN].contains(key)) {
+        let text = format!(
+            "a list takes the place of one value: write \"{key}\": {{ \"{VARY}\": [1, 2] }}, with no other key next to it"
+        );
+        return Err(ScenarioError::at(key, text));
+    }
+    let values = list_values(object);
+    if values.is_empty() {
+        let text = format!(
+            "write a list of values in place of a setting, such as \"batch\": {{ \"{VARY}\": [1, 8] }}"
+        );
+        return Err(ScenarioError::at(VARY, text));
+    }
+    if object.child(DRAWN).is_some_and(|drawn| values.iter().all(|value| value.json() != drawn.json())) {
+        return Err(ScenarioError::at(DRAWN, format!("this is not in the list of `{VARY}`; add it there")));
+    }
+    Ok(values.to_vec())
+}
+
+fn read_chances(item: &Item) -> Result<RarePathChances, ScenarioError> {
+    match item.json().as_str() {
+        RANDOM => Ok(RarePathChances::Drawn),
+        "null" => Ok(RarePathChances::Listed(BTreeMap::new())),
+        json if json.starts_with('{') => item.read().map(RarePathChances::Listed),
+        _ => {
+            let text = format!(
+                "write {RANDOM}, or the probability of each path, such as {{ \"early snapshot\": 0.25 }}"
+            );
+            Err(ScenarioError::at("", text))
+        }
+    }
+}
+
+fn parse(settings: &Raw) -> Item {
+    Document::parse("the settings", &settings.0).expect("settings are valid JSON").root().clone()
+}
+
+fn list_values(object: &Item) -> &[Item] {
+    object.child(VARY).map_or(&[], Item::elements)
+}
+
+fn draw_value<'a>(object: &'a Item, path: &str, seed: u64) -> &'a Item {
+    object.child(DRAWN).unwrap_or_else(|| {
+        let values = list_values(object);
+        &values[Key::new(seed, "vary").with(stable_hash(path)).stream().below(values.len() as u64) as usize]
+    })
+}
+
+impl Choice {
+    /// Parses the settings if they may have a key. Searches ask for each run, and most scenarios have none.
+    fn parse_if_has(&self, key: &str) -> Option<Item> {
+        self.config.0.contains(key).then(|| parse(&self.config))
+    }
+
+    /// Returns the protocol as the nodes of a run get it.
+    pub(super) fn to_drawn(&self, seed: u64) -> Cow<'_, Choice> {
+        let Some(mut settings) = self.parse_if_has("@") else { return Cow::Borrowed(self) };
+        settings.take_field(RARE_PATHS);
+        for (path, object) in settings.find_objects_with(VARY) {
+            *object = draw_value(object, &path, seed).clone();
+        }
+        Cow::Owned(Choice { name: self.name.clone(), config: Raw(settings.json()) })
+    }
+
+    pub(crate) fn list_varied(&self, seed: u64) -> Vec<VariedSetting> {
+        let Some(mut settings) = self.parse_if_has(VARY) else { return Vec::new() };
+        settings.take_field(RARE_PATHS);
+        let to_setting = |(path, object): (String, &mut Item)| VariedSetting {
+            values: list_values(object).iter().map(Item::json).collect(),
+            drawn: draw_value(object, &path, seed).json(),
+            path,
+        };
+        settings.find_objects_with(VARY).into_iter().map(to_setting).collect()
+    }
+
+    /// Fixes the value of the setting with this index in [`list_varied`](Choice::list_varied).
+    pub(crate) fn fix_varied(&mut self, index: usize, json: &str) {
+        let mut settings = parse(&self.config);
+        settings.find_objects_with(VARY)[index].1.put_field(DRAWN, json);
+        self.config = Raw(settings.json());
+    }
+
+    pub(crate) fn rare_path_chances(&self) -> Option<RarePathChances> {
+        read_chances(self.parse_if_has(RARE_PATHS)?.child(RARE_PATHS)?).ok()
+    }
+
+    pub(crate) fn draws_rare_paths(&self) -> bool {
+        self.rare_path_chances() == Some(RarePathChances::Drawn)
+    }
+
+    /// Returns the rare paths that the scenario names.
+    pub(crate) fn list_rare_paths(&self) -> BTreeMap<String, Chance> {
+        match self.rare_path_chances() {
+            Some(RarePathChances::Listed(chances)) => chances,
+            Some(RarePathChances::Drawn) | None => BTreeMap::new(),
+        }
+    }
+
+    /// Switches on these rare paths, and no others.
+    pub(crate) fn set_rare_paths(&mut self, chances: &BTreeMap<String, Chance>) {
+        let mut settings = parse(&self.config);
+        settings.take_field(RARE_PATHS);
+        if !chances.is_empty() {
+            settings.put_field(
+                RARE_PATHS,
+                &serde_json::to_string(chances).expect("numbers can be written as JSON"),
+            );
+        }
+        self.config = Raw(settings.json());
+    }
+
+    /// Writes out what a seed has drawn. The rare paths are known only from their `uses` in a run.
+    pub(crate) fn fix_variation(&mut self, seed: u64, uses: Option<&[RarePathUse]>) {
+        for (index, setting) in self.list_varied(seed).iter().enumerate() {
+            self.fix_varied(index, &setting.drawn);
+        }
+        if let Some(uses) = uses.filter(|_| self.draws_rare_paths()) {
+            let taken = uses.iter().filter(|path| path.taken_count > 0);
+            self.set_rare_paths(&taken.map(|path| (path.name.to_owned(), path.chance)).collect());
+        }
+    }
+}
+
+/// Returns the switch for a run in which nodes take rare paths up to a time, or `None` if they take none.
+pub(crate) fn to_rare_path_switch(scenario: &Scenario, until: Time) -> Option<RarePathSwitch> {
+    Some(RarePathSwitch::new(scenario.protocol.rare_path_chances()?, scenario.seed, until))
+}
+
+/// Returns a scenario whose seed draws the rare paths, unless it has chosen them or runs a program.
+pub fn with_random_rare_paths(mut scenario: Scenario) -> Scenario {
+    if scenario.program.is_none() && scenario.protocol.rare_path_chances().is_none() {
+        let mut settings = parse(&scenario.protocol.config);
+        settings.put_field(RARE_PATHS, RANDOM);
+        scenario.protocol.config = Raw(settings.json());
+    }
+    scenario
+}

@@ -1,0 +1,130 @@
+//! Decides whether a handler takes a [rare path](super::Context::rare_path), and counts how often each is taken.
+//!
+//! Only the simulator has such a switch. It knows no scenario, and its draws change no other random number.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use super::HandlerEnv;
+use crate::base::hash::stable_hash;
+use crate::base::ratio::Chance;
+use crate::base::rng::Key;
+use crate::base::time::Time;
+
+/// The probabilities of which a seed draws one for each path. Half are 0, because one path can hide the bug
+/// of another. None is 1, so that a node that retries makes progress.
+const DRAWN_CHANCES: [f64; 6] = [0.0, 0.0, 0.0, 0.03, 0.25, 0.75];
+
+/// Maximum number of questions about one path in one handler that can get a yes. It ends loops that retry.
+const MAX_QUESTIONS_OF_A_HANDLER: u64 = 1_000;
+
+/// The probabilities of the rare paths in a run.
+#[derive(Clone, Debug, PartialEq)]
+pub enum RarePathChances {
+    /// The seed draws one for each path.
+    Drawn,
+    /// By name. Other paths are never taken.
+    Listed(BTreeMap<String, Chance>),
+}
+
+/// A path about which a node has asked.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct RarePathUse {
+    /// The name in the node's code.
+    pub name: &'static str,
+    /// The probability of a yes in this run.
+    pub chance: Chance,
+    /// How often the answer was yes.
+    pub taken_count: u64,
+    name_hash: u64,
+    /// A random word that identifies the handler that asked last.
+    last_handler: u64,
+    /// How often that handler has asked.
+    question_count: u64,
+}
+
+#[derive(Clone)]
+struct SwitchState {
+    chances: RarePathChances,
+    seed: u64,
+    until: Time,
+    uses: Vec<RarePathUse>,
+}
+
+/// The rare paths of one run. Clones share their counts, which so survive the panic of a handler.
+#[derive(Clone)]
+pub struct RarePathSwitch(Arc<Mutex<SwitchState>>);
+
+impl RarePathSwitch {
+    /// Creates a switch that always says no after `until`.
+    pub fn new(chances: RarePathChances, seed: u64, until: Time) -> RarePathSwitch {
+        RarePathSwitch(Arc::new(Mutex::new(SwitchState { chances, seed, until, uses: Vec::new() })))
+    }
+
+    /// Returns a copy that shares nothing with this switch.
+    #[must_use]
+    pub fn snapshot(&self) -> RarePathSwitch {
+        RarePathSwitch(Arc::new(Mutex::new(self.lock().clone())))
+    }
+
+    /// Returns the paths about which nodes have asked, ordered by name.
+    pub fn list_uses(&self) -> Vec<RarePathUse> {
+        self.lock().uses.clone()
+    }
+
+    pub(super) fn decide(&self, name: &'static str, env: &mut HandlerEnv<'_>) -> bool {
+        let mut state = self.lock();
+        let is_over = env.host_time > state.until;
+        let path = state.find_or_add(name);
+        if is_over || path.chance == Chance::NEVER {
+            return false;
+        }
+
+        let handler = env.stream().next_word();
+        if std::mem::replace(&mut path.last_handler, handler) != handler {
+            path.question_count = 0;
+        }
+        path.question_count += 1;
+        let key = Key::new(handler, "rare").with(path.name_hash).with(path.question_count);
+        let is_taken = path.question_count <= MAX_QUESTIONS_OF_A_HANDLER && key.stream().chance(path.chance);
+        path.taken_count += u64::from(is_taken);
+        is_taken
+    }
+
+    fn lock(&self) -> MutexGuard<'_, SwitchState> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl SwitchState {
+    fn find_or_add(&mut self, name: &'static str) -> &mut RarePathUse {
+        let index = self.uses.partition_point(|path| path.name < name);
+        if self.uses.get(index).is_none_or(|path| path.name != name) {
+            let name_hash = stable_hash(name);
+            let chance = match &self.chances {
+                RarePathChances::Drawn => Chance::new(
+                    Key::new(self.seed, "paths").with(name_hash).stream().pick_one(&DRAWN_CHANCES),
+                ),
+                RarePathChances::Listed(chances) => chances.get(name).copied(),
+            };
+            let chance = chance.unwrap_or(Chance::NEVER);
+            let path =
+                RarePathUse { name, chance, taken_count: 0, name_hash, last_handler: 0, question_count: 0 };
+            self.uses.insert(index, path);
+        }
+        &mut self.uses[index]
+    }
+}
+
+/// The switch of an outbox, if its run has one.
+#[derive(Clone)]
+pub(crate) struct SwitchSlot(pub(crate) Option<RarePathSwitch>);
+
+/// Prints the same in all runs, because a node can print its context, and a saved failure must repeat.
+impl fmt::Debug for SwitchSlot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SwitchSlot").finish_non_exhaustive()
+    }
+}
