@@ -161,7 +161,9 @@ pub(super) fn find_reading(conduct: &Conduct) -> Result<String, Finding> {
             Err(misfit) => misfits.push(misfit),
         }
     }
-    let closest = misfits.into_iter().rev().max_by_key(|misfit| misfit.fitting_count);
+    // Any model can fit a few figures by accident. Then the usual one explains the most.
+    let closest =
+        misfits.into_iter().rev().max_by_key(|misfit| misfit.fitting_count.max(QUESTIONS.len() / 2));
     Err((Mistake::WrongSimulation, closest.expect("there are models").example))
 }
 
@@ -176,7 +178,7 @@ fn fit(model: Model, results: &[(Question, &Value)]) -> Result<Rate, Misfit> {
         let (Question { nodes, fanout, rounds, trials }, result) = results[fitting_count % results.len()];
         let example = format!(
             "For N = {nodes}, K = {fanout}, R = {rounds} and {trials} trials, the node reports {field} {}. No \
-             reading of the text fits all its responses. In the closest, {}; then {definition} is {:.2} ± {:.2}.",
+             reading of the text fits all its responses. If {}, then {definition} is {:.2} ± {:.2}.",
             quote(&result[field]),
             model.describe(),
             estimate.mean,
