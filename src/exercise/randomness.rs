@@ -34,8 +34,11 @@ pub(super) fn check(trial: &Trial, draws: &[Draw]) -> Option<Finding> {
     }
     let pattern = by_source.into_values().find_map(|series| find_pattern(trial, &keep_independent(series)));
 
+    let independent = keep_independent(draws);
+    let pattern = pattern.or_else(|| find_constant_choices(trial, &independent));
+
     // Each of the two mistakes can look like the other. Fixed peers leave out more than one.
-    let unchosen = list_unchosen(trial, &keep_independent(draws));
+    let unchosen = list_unchosen(trial, &independent);
     match pattern {
         Some(example) if unchosen.len() != 1 => Some((Mistake::FixedPeers, example)),
         Some(_) | None => unchosen.into_iter().next().map(|example| (Mistake::UnchosenPeer, example)),
@@ -101,6 +104,28 @@ fn find_pattern(trial: &Trial, draws: &[&Draw]) -> Option<String> {
         format!("chose only {used} of the {possible:.0} possible sets of peers")
     };
     Some(format!("{node} got many values from {}, and {pattern}.", format_source(*source)))
+}
+
+/// Describes draws in which no node ever changes its peers for a source. With slow rounds, the draws of a
+/// single node are too few to prove that.
+fn find_constant_choices(trial: &Trial, draws: &[&Draw]) -> Option<String> {
+    let mut choices = BTreeMap::new();
+    let mut chance = 1.0;
+    for Draw { node, source, peers, avoidable, .. } in draws {
+        let Some(earlier) = choices.insert((node, source), peers) else { continue };
+        if earlier != peers {
+            return None;
+        }
+        let candidate_count = (trial.nodes.len() - 1).saturating_sub(avoidable.len());
+        chance /= count_subsets(candidate_count as f64, peers.len()).max(1.0);
+    }
+
+    let Draw { node, source, peers, .. } = draws.first().filter(|_| chance < COINCIDENCE)?;
+    let peers = format_nodes(peers.iter().copied());
+    Some(format!(
+        "No node changed its peers: {node} sent the values from {} to {peers}.",
+        format_source(*source)
+    ))
 }
 
 /// Returns the binomial coefficient.

@@ -52,7 +52,7 @@ fn each_wrong_solution_is_told_its_mistake() {
         ("trusts-clients", "forwards twice", "Later it sent it again"),
         ("forgets", "wrong read", "lacks"),
         ("silent", "no response", "did not answer"),
-        ("unbounded", "ended", "sample 2"),
+        ("unbounded", "ended", "sample 1"),
         ("needs-k-peers", "fewer than K peers", "2 nodes"),
         ("not-the-last", "a peer is never chosen", "never chose n7"),
         ("crashes", "ended", "ZeroDivisionError"),
