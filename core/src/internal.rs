@@ -21,6 +21,7 @@ pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
+pub use crate::run::determinism::find_differing_event;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
 pub use crate::run::explore::recovery::can_crash_in_recovery;
 pub use crate::run::fault_effects::{
@@ -67,6 +68,7 @@ pub use crate::sim::fault::system::{Action, ClientCut, Direction, OneClient, Sto
 pub use crate::sim::fault::tcp::{ResetMoment, TcpFault};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
+pub use crate::sim::reactive::busiest::BusiestFinder;
 pub use crate::sim::reactive::cues::{Cue, CueFinder, CueKind};
 pub use crate::sim::reactive::reactor::Reactor;
 pub use crate::sim::reactive::steering::{FaultDriver, SharedDriver, Steering, count_restarts};
@@ -88,6 +90,9 @@ pub use crate::workload::remarks::Remark;
 pub use crate::workload::synopsis::format_all_nodes;
 
 pub mod selection;
+
+/// Whether the simulator was compiled with the optimiser.
+pub const IS_OPTIMISED: bool = option_env!("RUMORMILL_UNOPTIMISED").is_none();
 
 /// Returns the timeline with a reader of packets.
 pub fn timeline_with_reader(mut timeline: Timeline, new_reader: NewPacketReader) -> Timeline {

@@ -3,7 +3,7 @@
 //! Many bugs of replication need two faults. The first leaves a node with old or uncommitted data, and the second gives that node a say before it
 //! has caught up. Faults at random times rarely follow each other so closely. This module knows no protocol: the leader is the busiest node.
 
-use rumormill_core::internal::{CueFinder, FaultDriver, FaultScope};
+use rumormill_core::internal::{BusiestFinder, FaultDriver, FaultScope};
 
 use super::steps::{TICK, scale};
 use crate::base::id::{Members, NodeId, NodeSet};
@@ -73,7 +73,7 @@ impl FailoverSettings {
 pub(super) struct FailoverDriver {
     settings: FailoverSettings,
     scope: FaultScope,
-    finder: CueFinder,
+    finder: BusiestFinder,
     stream: Stream,
     /// The node that the latest fault of this chain has taken away, and the number of faults that are still to come in it.
     absent: Option<NodeId>,
@@ -96,7 +96,7 @@ impl FailoverDriver {
         let start = Time::ZERO + scenario.warmup;
         FailoverDriver {
             scope,
-            finder: CueFinder::new(scenario.nodes, settings.replicas[0]),
+            finder: BusiestFinder::new(scenario.nodes, settings.replicas[0]),
             stream: Key::new(scenario.seed, "failover").stream(),
             absent: None,
             chain_left: 0,
@@ -157,7 +157,7 @@ impl FailoverDriver {
 
 impl FaultDriver for FailoverDriver {
     fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
-        self.finder.find(event);
+        self.finder.see(event);
     }
 
     fn due(&self) -> Time {

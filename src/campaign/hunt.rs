@@ -32,10 +32,12 @@ use crate::sweep::manifest::format_seeds;
 mod deadline;
 mod journal;
 mod measured_run;
+mod repetition;
 
 pub(crate) use deadline::with_grace;
 use journal::Journal;
 pub(super) use measured_run::MeasuredRun;
+use repetition::Repetition;
 
 /// Everything that a hunt needs.
 pub(crate) struct Hunt<'a> {
@@ -118,7 +120,8 @@ impl Hunt<'_> {
     ) -> Result<Range<u64>, Failure> {
         let run_seed = |seed| {
             let deadline = if seed == batch.runs.start { None } else { deadline };
-            let run = MeasuredRun::of_seed(self.subject, plan, seed, deadline);
+            let repetition = Repetition::at(seed - batch.runs.start);
+            let run = MeasuredRun::of_seed(self.subject, plan, seed, deadline, repetition);
             // Runs are counted in the order of their seeds, so a slow one would delay the file.
             if let Some(run) = &run
                 && run.failure.is_some()
@@ -142,7 +145,9 @@ impl Hunt<'_> {
             }
             Ok(describe_progress(&journal.result.reached))
         };
-        let is_failure = |run: &Option<MeasuredRun>| run.as_ref().is_some_and(|run| run.failure.is_some());
+        let is_failure = |run: &Option<MeasuredRun>| {
+            run.as_ref().is_some_and(|run| run.failure.is_some() || run.diverged.is_some())
+        };
         let (end, _) = batch.run_with_remarks(run_seed, is_failure, count_run)?;
 
         let mut journal = lock(journal);

@@ -41,12 +41,24 @@ pub(crate) struct HuntResult {
     /// Whether threads of a server have computed without end in a run. That may be a bug, so the hunt does not pass.
     #[serde(default)]
     pub(crate) spins: bool,
+    /// The first run that went differently when it was repeated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) not_deterministic: Option<Divergence>,
     /// The most important warning. Hunts that were stored without `warnings` have only this one.
     warning: Option<String>,
     /// False after a signal, and while the hunt is under way.
     pub(crate) complete: bool,
     pub(crate) reached: Reach,
     pub(crate) failures: Vec<Finding>,
+}
+
+/// A seed whose runs differ.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Divergence {
+    pub(crate) seed: u64,
+    /// Both versions of the first event that differs, if further runs have shown one.
+    pub(crate) difference: Option<String>,
+    pub(crate) rerun: String,
 }
 
 /// What the calibration has measured and chosen.
@@ -105,6 +117,7 @@ fn serialize_lossily<S: serde::Serializer>(path: &Option<PathBuf>, serializer: S
 /// The reason why a hunt without a failure does not pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Obstacle {
+    NotDeterministic,
     Interrupted,
     MissingShards,
     EndlessComputation,
@@ -191,6 +204,7 @@ impl HuntResult {
         self.scenario = self.scenario.take().or(other.scenario);
         self.settings = self.settings.or(other.settings);
 
+        self.not_deterministic = self.not_deterministic.take().or(other.not_deterministic);
         self.spins |= other.spins;
         self.complete &= other.complete;
         self.reached.add(&other.reached);
@@ -205,6 +219,8 @@ impl HuntResult {
         let of_runs = self.judge_runs();
         if of_runs == Verdict::Fail {
             None
+        } else if self.not_deterministic.is_some() {
+            Some(Obstacle::NotDeterministic)
         } else if !self.complete {
             Some(Obstacle::Interrupted)
         } else if self.missing_shards > 0 {

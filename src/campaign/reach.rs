@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_core::internal::{CueFinder, FaultEffect, describes_state, fault_effects};
+use rumormill_core::internal::{BusiestFinder, FaultEffect, describes_state, fault_effects};
 use serde::{Deserialize, Serialize};
 
 use super::step_coverage::StepCoverage;
@@ -171,7 +171,7 @@ impl Reach {
 #[derive(Debug)]
 pub(crate) struct ReachCounter {
     reach: Reach,
-    finder: CueFinder,
+    finder: BusiestFinder,
     /// The latest node that was the busiest for long enough, and since when the present one is.
     leader: NodeId,
     leads_since: Time,
@@ -187,7 +187,7 @@ pub(crate) struct ReachCounter {
 impl ReachCounter {
     /// `first` counts as the busiest node until there are messages.
     pub(crate) fn new(scenario: &Scenario, first: NodeId) -> ReachCounter {
-        let finder = CueFinder::new(scenario.nodes, first);
+        let finder = BusiestFinder::new(scenario.nodes, first);
         ReachCounter {
             reach: Reach::default(),
             finder,
@@ -230,12 +230,14 @@ impl Observer for ReachCounter {
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         let busiest = self.finder.busiest();
-        let has_led = now.since(self.leads_since) >= MIN_LEAD && self.lead_messages >= self.min_lead_messages;
-        if busiest != self.leader && has_led {
+        if busiest != self.leader
+            && self.lead_messages >= self.min_lead_messages
+            && now.since(self.leads_since) >= MIN_LEAD
+        {
             self.leader = busiest;
             self.reach.busiest_changes += u64::from(self.has_had_fault);
         }
-        self.finder.find(event);
+        self.finder.see(event);
         if self.finder.busiest() != busiest {
             (self.leads_since, self.lead_messages) = (now, 0);
         }

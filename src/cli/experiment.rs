@@ -89,6 +89,19 @@ pub(super) fn command_from_seed(first: u64, duration: Duration) -> String {
     words.join(" ")
 }
 
+/// Returns the command with which Cargo runs this process's command line in an optimised build.
+pub(super) fn optimised_command() -> String {
+    let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    let mut words = command_without(&[]);
+    words[0] = match program.file_stem() {
+        Some(name) if program.parent().is_some_and(|folder| folder.ends_with("examples")) => {
+            format!("cargo run --release --example {} --", shell_word(&from_os(name)))
+        }
+        Some(_) | None => "cargo run --release --".to_owned(),
+    };
+    words.join(" ")
+}
+
 /// Like [`command_without`], but as one string, and with the program's file name instead of its path.
 fn portable_command_without(omitted_options: &[&str], seeds: Option<&Range<u64>>) -> String {
     let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());

@@ -6,11 +6,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::Resettable;
-use rumormill_core::internal::DiskModel;
+use rumormill_core::internal::{DiskModel, IS_OPTIMISED};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
+use super::determinism_check::NOT_DETERMINISTIC;
 use super::early_stop::StopArgs;
-use super::experiment::{command_for_part, command_from_seed};
+use super::experiment::{command_for_part, command_from_seed, optimised_command};
 use super::load::{self, Overrides, RANDOM_SEED};
 use super::program::ExternalProgramArgs;
 use super::settings::{ScenarioArgs, load_settings};
@@ -20,7 +21,7 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save::EarlyFolder;
 use crate::campaign::hunt::{EndedHunt, Hunt, with_grace};
-use crate::campaign::hunt_result::HuntResult;
+use crate::campaign::hunt_result::{HuntResult, Obstacle};
 use crate::campaign::plan::kinds;
 use crate::campaign::progress::now;
 use crate::campaign::runner::{Batch, is_endless, seeds_from};
@@ -153,6 +154,12 @@ fn run_hunt(
     suite.name.clone_from(&loaded.scenario.name);
 
     let subject = loaded.subject();
+    if subject.program.is_none() && !IS_OPTIMISED {
+        print_note(&format!(
+            "note: this build is not optimised; for several times as many runs, use: {}",
+            optimised_command()
+        ));
+    }
     let mut empty = HuntResult::new(describe_subject(&loaded.scenario));
     empty.system = subject.to_hash();
     empty.shards.extend(args.shard.map(|shard| [shard.number(), shard.count()]));
@@ -198,7 +205,7 @@ fn run_hunt(
     }
     if !seeds.is_empty() {
         commands.push(Row::command("repeat", &command_for_part(subject, &seeds)));
-        if result.failures.is_empty() {
+        if result.failures.is_empty() && result.not_deterministic.is_none() {
             commands.push(Row::command("go on", &command_from_seed(seeds.end, duration)));
         }
     }
@@ -218,7 +225,14 @@ fn run_hunt(
     if !result.complete {
         return Err(interrupt.to_failure("; all failures were kept"));
     }
-    Ok(crate::report::exit_code(result.verdict()))
+    Ok(to_exit_code(&result))
+}
+
+pub(super) fn to_exit_code(result: &HuntResult) -> u8 {
+    if result.find_obstacle() == Some(Obstacle::NotDeterministic) {
+        return NOT_DETERMINISTIC;
+    }
+    crate::report::exit_code(result.verdict())
 }
 
 /// Says how long a hunt needs, if its calibration and its first run have taken this long.

@@ -149,7 +149,8 @@ fn format_next_steps(name: &str) -> String {
          cd {name}\n  \
          cargo test\n  \
          cargo run -- run storm.json\n  \
-         cargo run -- hunt storm.json\n"
+         cargo run -- hunt storm.json --for 10s\n  \
+         cargo run --release -- hunt storm.json    # builds for minutes, then hunts at full speed\n"
     )
 }
 

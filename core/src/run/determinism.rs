@@ -22,20 +22,25 @@ pub(super) fn check_scenario(protocol: &dyn Protocol, scenario: &Scenario) -> Re
 
 /// Returns the message for a run whose digest has changed. Repeats the run to find an event that differs.
 pub(super) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
+    let difference = find_differing_event(run);
+    let difference = difference.as_deref().unwrap_or("A second run had another digest.");
+    format!(
+        "the run cannot be repeated. {difference}\nA handler depends on more than its state, its input and its context: look for \
+         `thread_rng`, the order of a `HashMap`, the real clock, or a static. `.once()` turns this check off"
+    )
+}
+
+/// Repeats a run a few times, and returns both versions of the first event that differs.
+pub fn find_differing_event(run: &dyn Fn(&mut dyn Observer)) -> Option<String> {
     let transcribe = || {
         let mut text = Vec::new();
         run(&mut WithoutLogs(Transcript::new(&mut text, Window::ALL)));
         String::from_utf8_lossy(&text).into_owned() + "the end of the run"
     };
     let first = transcribe();
-    let difference = (0..MAX_REPETITIONS).find_map(|_| {
+    (0..MAX_REPETITIONS).find_map(|_| {
         let second = transcribe();
         let (number, (old, new)) = (1..).zip(first.lines().zip(second.lines())).find(|(_, (a, b))| a != b)?;
         Some(format!("Event {number} was:\n  {old}\nNow it is:\n  {new}"))
-    });
-    let difference = difference.as_deref().unwrap_or("A second run had another digest.");
-    format!(
-        "the run cannot be repeated. {difference}\nA handler depends on more than its state, its input and its context: look for \
-         `thread_rng`, the order of a `HashMap`, the real clock, or a static. `.once()` turns this check off"
-    )
+    })
 }

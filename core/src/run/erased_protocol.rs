@@ -99,6 +99,13 @@ pub trait Protocol: Sync {
         self.run_without_digest(scenario)
     }
 
+    /// Like [`run_for`](Protocol::run_for) with the figures that the scenario has bounds for, and with an
+    /// observer. That may miss the events of a failed check of recovery.
+    #[doc(hidden)]
+    fn run_for_verdict(&self, scenario: &Scenario, observer: &mut dyn Observer) -> Summary {
+        self.run(scenario, None, Some(observer))
+    }
+
     /// Prepares the scenario for reruns with different deviations.
     ///
     /// # Panics

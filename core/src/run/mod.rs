@@ -11,7 +11,7 @@ use crate::watch::lost_values::LostValueTraces;
 
 mod assertions;
 pub mod cluster;
-mod determinism;
+pub(crate) mod determinism;
 mod erased_protocol;
 pub(crate) mod explicit;
 pub mod explore;

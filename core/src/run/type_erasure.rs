@@ -77,6 +77,11 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         run_and_judge(scenario, scenario.setup::<N>(), Detail::Figures(figures), None)
     }
 
+    fn run_for_verdict(&self, scenario: &Scenario, observer: &mut dyn Observer) -> Summary {
+        let detail = if scenario.expect.bounds.is_empty() { Detail::Figures(&[]) } else { Detail::NoDigest };
+        run_and_judge(scenario, scenario.setup::<N>(), detail, Some(observer))
+    }
+
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
         // Deviations and snapshots need faults that stay where they are.
         let scenario =
@@ -120,7 +125,8 @@ fn run_and_judge<N: Node<Workload: Workload>>(
 ) -> Summary {
     let _names = scenario.show_roles::<N>();
     let plan = RunPlan::from_setup(&setup);
-    let mut held = if observer.is_some() { HeldEvents::new(&setup.members) } else { HeldEvents::default() };
+    let shows_recovery = observer.is_some() && matches!(detail, Detail::Everything);
+    let mut held = if shows_recovery { HeldEvents::new(&setup.members) } else { HeldEvents::default() };
     let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
     let (mut summary, recovery) = if scenario.measures_bytes() {
         let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);

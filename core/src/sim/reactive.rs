@@ -14,6 +14,7 @@ use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
+pub(crate) mod busiest;
 pub(crate) mod cues;
 pub(crate) mod reactor;
 pub(crate) mod rules;

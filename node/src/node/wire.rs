@@ -24,6 +24,7 @@ use crate::node::Data;
 
 mod flat;
 mod json_body;
+mod length;
 mod round_trip;
 mod type_of;
 
@@ -115,6 +116,11 @@ pub trait Payload: fmt::Debug {
     /// Appends the payload to a text, as the JSON that [`body`](Payload::body) returns.
     fn write(&self, text: &mut Vec<u8>);
 
+    /// Returns the length of the [`body`](Payload::body) in bytes, if possible without writing it.
+    fn body_length(&self) -> usize {
+        self.body().len()
+    }
+
     /// Returns the `type` of a message without serializing it, or `None` if only its [`body`](Payload::body) shows the type.
     fn type_name(&self) -> Option<&'static str> {
         None
@@ -185,6 +191,10 @@ impl<T: Data> Payload for T {
         }
     }
 
+    fn body_length(&self) -> usize {
+        length::measure(self).unwrap_or_else(|| measure_by_writing(self))
+    }
+
     fn type_name(&self) -> Option<&'static str> {
         type_of(self)
     }
@@ -212,6 +222,14 @@ impl<T: Data> Payload for T {
     fn printed_length(&self) -> Option<u32> {
         (self as &dyn Any).downcast_ref::<JsonBody>()?.line_length
     }
+}
+
+fn measure_by_writing(payload: &dyn Payload) -> usize {
+    /// Most bodies are shorter, and so need a single allocation.
+    const CAPACITY_BYTES: usize = 1_000;
+    let mut text = Vec::with_capacity(CAPACITY_BYTES);
+    payload.write(&mut text);
+    text.len()
 }
 
 /// Hashes a payload through `dyn Hasher`, so that the payload's `Hash` is not compiled again for each hasher that searches for values.

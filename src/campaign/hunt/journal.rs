@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 use std::time::Instant;
 
-use super::{Hunt, MeasuredRun};
+use super::{Hunt, MeasuredRun, repetition};
 use crate::campaign::findings::save::{SavedFile, save_failure_of_program};
 use crate::campaign::findings::{FailedRuns, MAX_DIFFERENT_FAILURES};
 use crate::campaign::hunt_result::{Finding, HuntResult};
@@ -69,6 +69,13 @@ impl<'a> Journal<'a> {
     pub(super) fn count(&mut self, run: MeasuredRun) {
         self.uncounted.retain(|other| other.outcome.seed != run.outcome.seed);
         add_run(&mut self.result, &run);
+        if let Some(scenario) = &run.diverged
+            && self.result.not_deterministic.is_none()
+        {
+            let rerun = (self.hunt.format_repeat)(&(scenario.seed..scenario.seed.saturating_add(1)));
+            self.result.not_deterministic =
+                Some(repetition::examine(self.hunt.subject.protocol, scenario, rerun));
+        }
         if let Some(failure) = run.failure {
             self.failed_runs.add(*failure);
         }

@@ -6,6 +6,7 @@ use std::time::Instant;
 use rumormill_core::internal::{ExplicitRecorder, Steering, WarningTopic};
 
 use super::deadline::Deadline;
+use super::repetition::Repetition;
 use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
 use crate::campaign::findings::FailedRun;
@@ -34,6 +35,8 @@ pub(crate) struct MeasuredRun {
     /// Whether too few requests have succeeded for a verdict, or the nemesis has had no time for a fault.
     pub(crate) is_too_small: bool,
     pub(crate) failure: Option<Box<FailedRun>>,
+    /// The scenario, if two runs of it have differed.
+    pub(super) diverged: Option<Box<Scenario>>,
 }
 
 impl MeasuredRun {
@@ -45,15 +48,20 @@ impl MeasuredRun {
         plan: &Plan,
         seed: u64,
         deadline: Option<Instant>,
+        repetition: Repetition,
     ) -> Option<MeasuredRun> {
         let deadline = Arc::new(Deadline::new(deadline));
-        let make =
-            |planned| measure(subject, planned, Arc::clone(&deadline), None, &format!("seed {seed}")).0;
+        let name = format!("seed {seed}");
+        let make = |planned| match subject.program {
+            Some(_) => measure(subject, &planned, Arc::clone(&deadline), None, &name).0,
+            None => measure_rust_nodes(subject, &planned, repetition, &name),
+        };
         let mut run = make(plan.to_run(subject.protocol, seed));
         if run.is_too_small
             && let Some(larger) = plan.to_larger_run(subject.protocol, seed)
         {
             let replaced = std::mem::replace(&mut run, make(larger));
+            run.diverged = run.diverged.or(replaced.diverged);
             // What the nodes did in the smaller run may still point to a bug.
             for warning in replaced.outcome.warnings {
                 let is_new = run.outcome.warnings.iter().all(|known| known.kind != warning.kind);
@@ -77,27 +85,93 @@ impl MeasuredRun {
         scenario: &Scenario,
         mut log: RequestLog,
     ) -> Result<(MeasuredRun, RequestLog), Failure> {
-        let (run, summary) = measure(
+        let (mut run, summary) = measure(
             subject,
-            PlannedRun::new(scenario.clone()),
+            &PlannedRun::new(scenario.clone()),
             Arc::default(),
             Some(&mut log),
             "calibration",
         );
         require_start(&summary)?;
+        if subject.program.is_none() && run.failure.is_some() {
+            run.repeat(subject, scenario, &summary);
+        }
         Ok((run, log))
     }
+
+    /// Runs the scenario again, and compares the digests.
+    fn repeat(&mut self, subject: Subject, scenario: &Scenario, summary: &Summary) {
+        if subject.protocol.run(scenario, None, None).digest != summary.digest {
+            self.diverged = Some(Box::new(scenario.clone()));
+        }
+    }
+
+    /// Returns the measurements of a run, still without its failure.
+    fn new(planned: &PlannedRun, summary: &Summary, counter: ReachCounter) -> MeasuredRun {
+        let PlannedRun { strategy, ref scenario, drawn_count, .. } = *planned;
+        let busiest = counter.busiest();
+        let reach = counter.finish(scenario, summary);
+        let mut outcome = RunOutcome::new(scenario, summary);
+        outcome.excuse_drawn_faults(scenario, summary, drawn_count);
+
+        #[cfg(unix)]
+        let spins = summary.problems.iter().any(crate::process::is_spin);
+        #[cfg(not(unix))]
+        let spins = false;
+        let is_too_small = match outcome.verdict {
+            Verdict::Pass => scenario.nemesis.is_some() && summary.faults.len() == scenario.faults.len(),
+            Verdict::Unknown => summary.problems.is_empty(),
+            Verdict::Fail => false,
+        };
+        MeasuredRun { outcome, strategy, reach, busiest, spins, is_too_small, failure: None, diverged: None }
+    }
+}
+
+fn new_counter(scenario: &Scenario) -> ReachCounter {
+    ReachCounter::new(scenario, scenario.members().iter().next().unwrap_or(NodeId(0)))
+}
+
+/// Like [`measure`], but first without the digest, the figures and the list of requests. Most runs pass,
+/// and need none of them.
+fn measure_rust_nodes(
+    subject: Subject,
+    planned: &PlannedRun,
+    repetition: Repetition,
+    name: &str,
+) -> MeasuredRun {
+    let scenario = &planned.scenario;
+    let measure_in_full = || measure(subject, planned, Arc::default(), None, name);
+    if repetition == Repetition::Always {
+        let (mut run, summary) = measure_in_full();
+        run.repeat(subject, scenario, &summary);
+        return run;
+    }
+
+    let mut counter = new_counter(scenario);
+    let first = subject.protocol.run_for_verdict(scenario, &mut counter);
+    if first.fingerprint(scenario).is_none() {
+        let run = MeasuredRun::new(planned, &first, counter);
+        if run.outcome.verdict == Verdict::Pass {
+            return run;
+        }
+    }
+
+    let (mut run, second) = measure_in_full();
+    if first.verdict != second.verdict || first.counters != second.counters {
+        run.diverged = Some(Box::new(scenario.clone()));
+    }
+    run
 }
 
 /// Runs a scenario. `name` says which run of the hunt it is.
 fn measure(
     subject: Subject,
-    planned: PlannedRun,
+    planned: &PlannedRun,
     deadline: Arc<Deadline>,
     log: Option<&mut RequestLog>,
     name: &str,
 ) -> (MeasuredRun, Summary) {
-    let PlannedRun { strategy, ref scenario, drawn_count, max_restarts, driver } = planned;
+    let PlannedRun { ref scenario, max_restarts, ref driver, .. } = *planned;
     let steering = Steering {
         max_restarts,
         driver: driver.as_ref().map(Driver::to_shared),
@@ -105,20 +179,17 @@ fn measure(
     };
 
     let mut recorder = ExplicitRecorder::new(subject.protocol, scenario);
-    let mut counter = ReachCounter::new(scenario, scenario.members().iter().next().unwrap_or(NodeId(0)));
+    let mut counter = new_counter(scenario);
     let mut observers = MultiObserver(vec![&mut recorder, &mut counter]);
     observers.0.extend(log.map(|log| log as &mut dyn Observer));
     let summary = subject.protocol.run_steered(scenario, &steering, &mut observers);
 
-    let busiest = counter.busiest();
-    let mut reach = counter.finish(scenario, &summary);
+    let mut run = MeasuredRun::new(planned, &summary, counter);
+    let MeasuredRun { outcome, reach, failure, .. } = &mut run;
     if let Some(Driver::Steps(driver)) = &driver {
         reach.steps = lock(driver).to_coverage(scenario, &summary);
     }
 
-    let mut outcome = RunOutcome::new(scenario, &summary);
-    outcome.excuse_drawn_faults(scenario, &summary, drawn_count);
-    let mut failure = None;
     match outcome.verdict {
         Verdict::Pass => {}
         Verdict::Unknown => outcome.cause.message += &format!(" ({name})"),
@@ -136,7 +207,7 @@ fn measure(
                 .is_some()
                 .then(|| Arc::new(ObservedRun { explicit, summary: summary.clone() }));
             let faults = reach.faults.keys().copied().collect();
-            failure = Some(Box::new(FailedRun {
+            *failure = Some(Box::new(FailedRun {
                 cause: outcome.cause.clone(),
                 faults,
                 count: 1,
@@ -146,14 +217,5 @@ fn measure(
         }
     }
 
-    #[cfg(unix)]
-    let spins = summary.problems.iter().any(crate::process::is_spin);
-    #[cfg(not(unix))]
-    let spins = false;
-    let is_too_small = match outcome.verdict {
-        Verdict::Pass => scenario.nemesis.is_some() && summary.faults.len() == scenario.faults.len(),
-        Verdict::Unknown => summary.problems.is_empty(),
-        Verdict::Fail => false,
-    };
-    (MeasuredRun { outcome, strategy, reach, busiest, spins, is_too_small, failure }, summary)
+    (run, summary)
 }

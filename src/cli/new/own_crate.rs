@@ -22,6 +22,7 @@ const SHARED_FILES: &[(&str, &str)] = template![
     "tool/Cargo.toml" from "tool/manifest.toml",
     "src/main.rs" from "src/main.rs",
     ".gitignore" from "gitignore",
+    "clippy.toml" from "clippy.toml",
     "rustfmt.toml" from "../rustfmt.toml",
 ];
 

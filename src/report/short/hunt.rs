@@ -8,7 +8,7 @@ use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
-use crate::campaign::hunt_result::{Calibrated, Finding, HuntResult, Obstacle};
+use crate::campaign::hunt_result::{Calibrated, Divergence, Finding, HuntResult, Obstacle};
 use crate::campaign::reach::{FaultGroup, Reach};
 use crate::campaign::step_coverage::TaskCoverage;
 use crate::campaign::tally::{CountedWarning, Tally};
@@ -51,6 +51,9 @@ pub(crate) fn format_hunt(
             screen.verbatim(diagram);
         }
     }
+    if let Some(divergence) = &result.not_deterministic {
+        add_divergence(&mut screen, divergence);
+    }
     screen.blank();
     screen.add_rows(list_warnings(result));
     screen.add_rows(list_rows(result));
@@ -59,6 +62,21 @@ pub(crate) fn format_hunt(
     let unfinished = result.failures.iter().find_map(|finding| finding.continue_command.as_ref());
     screen.add_rows(unfinished.map(|command| Row::command("continue", command)));
     screen.finish()
+}
+
+fn add_divergence(screen: &mut Screen, Divergence { seed, difference, rerun }: &Divergence) {
+    screen.blank();
+    screen.paragraph(
+        2,
+        &format!(
+            "NOT DETERMINISTIC: two runs of seed {seed} differ, so a failure may not repeat. Look for a HashMap, \
+             a real clock, a static variable, or random numbers that are not from `ctx.rng()`."
+        ),
+    );
+    for line in difference.iter().flat_map(|text| text.lines()) {
+        screen.verbatim(&format!("  {}\n", printable(line)));
+    }
+    screen.command("rerun", rerun);
 }
 
 /// Returns words such as "value lost · in 3 runs · needs a crash and a cut".
@@ -77,6 +95,7 @@ pub(crate) fn describe_finding(finding: &Finding) -> String {
 pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
     let Tally { runs, unknown, .. } = result.tally;
     let text = match result.find_obstacle()? {
+        Obstacle::NotDeterministic => "the node is not deterministic",
         Obstacle::Interrupted => "the hunt was interrupted",
         Obstacle::MissingShards => "shards are missing",
         Obstacle::EndlessComputation => "a server computed without end, so it polls or hangs",

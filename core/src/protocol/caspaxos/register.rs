@@ -3,6 +3,8 @@
 //! A node cannot always tell whether its proposal was decided, so it may propose the same batch again. The register therefore stores the
 //! last batch that it served for each node, with the answers, and serves no batch twice.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::NodeId;
@@ -64,19 +66,20 @@ struct Served {
     node: NodeId,
     life: u64,
     number: u64,
-    answers: Vec<Answer>,
+    answers: Arc<[Answer]>,
 }
 
 /// The value of a key, null at first, and the batches that were served.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Register {
     value: Value,
-    served: Vec<Served>,
+    /// Shared, because each message and each acceptor has a copy of the register.
+    served: Arc<Vec<Served>>,
 }
 
 impl Default for Register {
     fn default() -> Register {
-        Register { value: null(), served: Vec::new() }
+        Register { value: null(), served: Arc::default() }
     }
 }
 
@@ -94,9 +97,10 @@ impl Register {
         }
         let answers = batch.asks.iter().map(|request| self.apply(request)).collect();
         let served = Served { node: batch.node, life: batch.life, number: batch.number, answers };
+        let all_served = Arc::make_mut(&mut self.served);
         match index {
-            Some(index) => self.served[index] = served,
-            None => self.served.push(served),
+            Some(index) => all_served[index] = served,
+            None => all_served.push(served),
         }
     }
 

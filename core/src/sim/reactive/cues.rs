@@ -1,16 +1,15 @@
 //! Finds the moments of a run at which a fault is most likely to matter. It sees only what any server shows: who sends how much to whom,
 //! syncs, changes of files, starts, and the responses that clients get.
 
-use std::collections::VecDeque;
-
+use super::busiest::BusiestFinder;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::node::wire::Payload;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Envelope, FileOperation, TraceEvent};
 
-/// Number of messages per peer among which the busiest node is found.
-const RECENT_MESSAGES: usize = 4;
+/// Number of kinds of messages below which old ones are not removed. A small cluster never has that many.
+const MIN_KEPT_KINDS: u64 = 1_024;
 
 /// Number of messages per peer after which a kind of message counts as rare again.
 const MEMORY: u64 = 8;
@@ -56,14 +55,10 @@ pub struct Cue {
 #[derive(Clone, Debug)]
 pub struct CueFinder {
     peer_count: usize,
-    busiest: NodeId,
-    /// The ends of the latest messages, and how many of them each node has.
-    recent: VecDeque<[NodeId; 2]>,
-    shares: Vec<u32>,
+    busiest: BusiestFinder,
     message_count: u64,
     /// For each link and class of sizes, the number of its latest message.
     latest: IndexMap<(NodeId, NodeId, u32), u64>,
-    buffer: Vec<u8>,
     success_count: u64,
     /// For each recent kind of file operation of a node, the number of successes before the latest one.
     file_changes: IndexMap<(NodeId, FileOperation), u64>,
@@ -74,12 +69,9 @@ impl CueFinder {
     pub fn new(id_count: u32, first: NodeId) -> CueFinder {
         CueFinder {
             peer_count: id_count.saturating_sub(1).max(1) as usize,
-            busiest: first,
-            recent: VecDeque::new(),
-            shares: vec![0; id_count as usize],
+            busiest: BusiestFinder::new(id_count, first),
             message_count: 0,
             latest: IndexMap::default(),
-            buffer: Vec::new(),
             success_count: 0,
             file_changes: IndexMap::default(),
         }
@@ -87,10 +79,11 @@ impl CueFinder {
 
     /// Returns the node that takes part in most of the latest messages.
     pub fn busiest(&self) -> NodeId {
-        self.busiest
+        self.busiest.busiest()
     }
 
     /// Returns the cues of an event.
+    #[inline]
     pub fn find(&mut self, event: &TraceEvent<'_>) -> [Option<Cue>; 3] {
         let at = |kind, node| [Some(Cue { kind, node, peer: node }), None, None];
         match *event {
@@ -118,27 +111,20 @@ impl CueFinder {
     }
 
     /// Returns a cue if the sender is the new busiest node, one if the message is rare, and one in any case.
-    fn add_message(&mut self, Envelope { src, dst, .. }: Envelope, body: &dyn Payload) -> [Option<Cue>; 3] {
-        if src.index().max(dst.index()) >= self.shares.len() {
+    fn add_message(&mut self, envelope: Envelope, body: &dyn Payload) -> [Option<Cue>; 3] {
+        if !self.busiest.is_between_nodes(envelope) {
             return [None; 3];
         }
-        self.recent.push_back([src, dst]);
-        [src, dst].iter().for_each(|node| self.shares[node.index()] += 1);
-        if self.recent.len() > RECENT_MESSAGES * self.peer_count {
-            self.recent.pop_front().iter().flatten().for_each(|node| self.shares[node.index()] -= 1);
-        }
-        let has_overtaken = self.shares[src.index()] > self.shares[self.busiest.index()];
-        let former = has_overtaken.then(|| std::mem::replace(&mut self.busiest, src));
+        let Envelope { src, dst, .. } = envelope;
+        let former = self.busiest.add(envelope);
 
-        self.buffer.clear();
-        body.write(&mut self.buffer);
         // Each class is half an octave.
-        let class = (self.buffer.len() as u64).max(1).pow(2).ilog2();
+        let class = (body.body_length() as u64).max(1).pow(2).ilog2();
         self.message_count += 1;
         let (count, memory) = (self.message_count, MEMORY * self.peer_count as u64);
         let is_rare =
             self.latest.insert((src, dst, class), count).is_none_or(|latest| count - latest > memory);
-        if self.latest.len() as u64 > 2 * memory {
+        if self.latest.len() as u64 > MIN_KEPT_KINDS.max(2 * memory) {
             self.latest.retain(|_, latest| count - *latest <= memory);
         }
         [

@@ -162,9 +162,11 @@ impl Reactor {
         if now >= self.end {
             return;
         }
-        for cue in self.finder.find(event).into_iter().flatten() {
-            self.known_cues.insert(cue.kind);
-            self.respond(now, cue);
+        for cue in self.finder.find(event).iter().flatten() {
+            if self.has_chains {
+                self.known_cues.insert(cue.kind);
+            }
+            self.respond(now, *cue);
         }
         let Stage::Recovering(writes) = &mut self.stage else { return };
         match *event {
