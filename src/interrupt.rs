@@ -16,6 +16,7 @@ use signal_hook::flag;
 
 use rumormill_core::internal::with_shown_labels;
 
+use crate::base::thread_pool::STACK_BYTES;
 use crate::campaign::progress::now;
 use crate::cancellation;
 use crate::failure::{Exit, Failure};
@@ -39,8 +40,6 @@ const EXIT_DELAY: Duration = Duration::from_secs(8);
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// Number of bytes that the worker buffers before it sends them, because each send costs as much as writing a hundred lines.
 const CHUNK_BYTES: usize = 1 << 18;
-/// Stack size of the worker thread, in bytes. It matches a typical main thread, because node handlers may recurse deeply.
-pub(crate) const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
 pub(crate) fn ignore_file_size_signal() {

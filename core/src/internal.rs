@@ -43,6 +43,7 @@ pub use crate::run::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
 };
 pub use crate::run::summary::{list_nodes_without_clients, summarize_excusing};
+pub use crate::run::supervision::report::{StuckHandler, report_stuck_handlers_with, write_without_lock};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::variation::{describe_variation, list_needed_variation, rare_path_uses};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};

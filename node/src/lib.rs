@@ -27,6 +27,8 @@ pub use base::value::{Value, ValueSet};
 pub use base::{hash, topology};
 #[doc(inline)]
 pub use base::{id, ratio, rng, time, value};
+#[cfg(any(feature = "log", feature = "tracing"))]
+pub use node::notes;
 pub use node::{data_folder, driver, library, solo};
 #[doc(inline)]
 pub use node::{service, stdio, wire};

@@ -181,6 +181,13 @@ impl Suite {
 }
 
 impl CiArgs {
+    /// Writes the file of `--junit` for a command that cannot reach its end.
+    pub(super) fn write_single_case(&self, command_name: &str, case: Case) -> Result<(), Failure> {
+        let mut suite = Suite { name: command_name.to_owned(), is_wanted: true, ..Suite::default() };
+        suite.add(case);
+        export(self.junit.as_deref(), "--junit", &|| junit::format_suite(&suite, Duration::ZERO))
+    }
+
     /// Runs a command, and then writes its cases. An error of the command is a case, too, so that no passing result is left behind.
     ///
     /// `reserved` are the files that `--junit` must not overwrite.

@@ -16,8 +16,14 @@ use crate::report::terminal::{Screen, Terminal};
 /// Exit code if a repeated run differs.
 pub(super) const NOT_DETERMINISTIC: u8 = 3;
 
-/// The result of `--check-determinism` if no run differs.
-pub(super) const DETERMINISTIC: &str = "three runs, one of them in a fresh process: every event the same";
+/// Returns the result of `--check-determinism` if no run differs.
+pub(super) fn describe_same_runs(loaded: &LoadedScenario<'_>) -> String {
+    let result = "three runs, one of them in a fresh process: every event the same";
+    match loaded.scenario.program {
+        Some(_) => result.to_owned(),
+        None => format!("{result}. A read of the real clock shows only if it changes an event"),
+    }
+}
 
 /// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
 ///

@@ -121,7 +121,7 @@ fn find_dashes(words: &[String]) -> usize {
 
 /// Returns the words of this process's command line, quoted for a shell, without these options and their values.
 /// It never has `--junit`: a command that a report suggests must not replace the results of the whole test.
-fn command_without(options: &[&str]) -> Vec<String> {
+pub(super) fn command_without(options: &[&str]) -> Vec<String> {
     let options = [options, &["--junit"]].concat();
     let mut args = std::env::args_os().map(|word| from_os(&word));
     let mut words = Vec::new();

@@ -228,7 +228,7 @@ fn run_hunt(
     Ok(to_exit_code(&result))
 }
 
-pub(super) fn to_exit_code(result: &HuntResult) -> u8 {
+fn to_exit_code(result: &HuntResult) -> u8 {
     if result.find_obstacle() == Some(Obstacle::NotDeterministic) {
         return NOT_DETERMINISTIC;
     }

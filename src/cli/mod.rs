@@ -59,6 +59,7 @@ mod settings;
 mod shrink;
 mod spread;
 mod stored_sweep;
+mod stuck_handler;
 mod summary;
 mod sweep;
 mod system_file;
@@ -206,7 +207,8 @@ enum Command {
 /// ```
 pub fn main(protocols: Protocols) -> ExitCode {
     interrupt::ignore_file_size_signal();
-    let run = || run_args(&protocols, &mut io::stdout().lock());
+    // Stdout is not locked, because handlers on other threads may print.
+    let run = || run_args(&protocols, &mut io::stdout());
     // The panic hook has already printed the message and the location.
     let code = std::panic::catch_unwind(std::panic::AssertUnwindSafe(run)).unwrap_or_else(|_| {
         print_note("error: this is a bug in the program, not in your input; please report it");
@@ -241,8 +243,8 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     if let Ok(matches) = &matches {
         load::note_random_seed(matches);
     }
-    let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
-        Ok(args) => args,
+    let (args, matches) = match matches.and_then(|matches| Ok((Args::from_arg_matches(&matches)?, matches))) {
+        Ok(parsed) => parsed,
         Err(error) => return print_clap_error(&error),
     };
     let Some(command) = args.command else {
@@ -250,6 +252,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         return Exit::Usage as u8;
     };
     let terminal = detect_terminal(args.color, if args.verbose { Detail::Verbose } else { Detail::Short });
+    stuck_handler::install(&matches, terminal);
     let result = match command {
         Command::Run(args) => run::run(protocols, &args, terminal, out),
         Command::Judge(args) => judge::judge(&args, terminal, out),

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::determinism_check::{
-    DETERMINISTIC, NOT_DETERMINISTIC, find_nondeterminism, format_difference, format_difference_as_json,
+    NOT_DETERMINISTIC, describe_same_runs, find_nondeterminism, format_difference, format_difference_as_json,
 };
 use super::load::LoadedScenario;
 use super::output_paths::{check_conflicts, choose_report_writer};
@@ -105,10 +105,11 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     } else if terminal.is_verbose() {
         print(out, &report.text(terminal.colours))?;
         if is_deterministic {
-            print(out, &format_row("determinism", DETERMINISTIC))?;
+            print(out, &format_row("determinism", &describe_same_runs(&loaded)))?;
         }
     } else {
-        let remarks = Vec::from_iter(is_deterministic.then(|| Row::text("determinism", DETERMINISTIC)));
+        let remarks =
+            Vec::from_iter(is_deterministic.then(|| Row::text("determinism", &describe_same_runs(&loaded))));
         let elapsed = now() - started_at;
         let text = if report.is_plain_pass() {
             let hint = format!("add --verbose, or see it: {}", loaded.command("view", &[]));

@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::{
-    DETERMINISTIC, NOT_DETERMINISTIC, find_nondeterminism_of_options, format_difference,
+    NOT_DETERMINISTIC, describe_same_runs, find_nondeterminism_of_options, format_difference,
     format_difference_as_json,
 };
 use super::early_stop::StopArgs;
@@ -243,7 +243,7 @@ fn load_and_test(
             )?;
             return Ok(NOT_DETERMINISTIC);
         }
-        print_note(&format!("determinism of seed {}: {DETERMINISTIC}", seeds.start));
+        print_note(&format!("determinism of seed {}: {}", seeds.start, describe_same_runs(&loaded)));
     }
     let saved_first_seed = args.save.as_deref().filter(|_| matches!(save_result, Some(Ok(()))));
     let test = VirtualTest {

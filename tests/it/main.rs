@@ -82,6 +82,7 @@ mod services;
 mod short_reports;
 mod shrink;
 mod stdio;
+mod supervision;
 mod support;
 mod sweep;
 mod variation;

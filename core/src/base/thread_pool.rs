@@ -14,6 +14,10 @@ use rumormill_node::internal::with_shown_labels;
 /// Maximum number of tasks that workers may run ahead of the oldest undelivered one. This bounds the reorder buffer.
 const MAX_TASKS_AHEAD: u64 = 4_096;
 
+/// Stack size of a thread that runs handlers, in bytes. It matches a typical main thread, so that a deep
+/// recursion ends alike in every command.
+pub const STACK_BYTES: usize = 8 << 20;
+
 /// Runs the tasks on one thread for each of `workers`, and passes the results in order to `deliver`, on the calling thread.
 ///
 /// A worker is the state that a thread keeps between tasks, or `()`. A single worker or task needs no thread. If `run` returns `None`, no
@@ -96,7 +100,11 @@ fn run_on_threads(
                     && sender.send((index, result)).is_ok()
                 {}
             };
-            let Ok(thread) = Builder::new().spawn_scoped(scope, with_shown_labels(work)) else { break };
+            let Ok(thread) =
+                Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, with_shown_labels(work))
+            else {
+                break;
+            };
             threads.push(thread);
         }
         drop(sender);

@@ -30,6 +30,7 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::log::LogQueue;
 use crate::node::{Invariants, LogLine, Node, RequestOf, ResponseOf, View};
+use crate::run::supervision::Supervision;
 use crate::run::{of, read};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
@@ -94,6 +95,7 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     log: LogQueue,
     /// Keeps the names of the roles in use.
     _names: Option<rumormill_node::internal::NodeLabels>,
+    _supervision: Supervision,
 }
 
 type Condition<N> = Box<dyn Fn(&Cluster<N>) -> bool>;

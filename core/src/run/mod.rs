@@ -29,6 +29,7 @@ mod stats;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;
 pub(crate) mod summary;
+pub(crate) mod supervision;
 mod test_failure;
 pub(crate) mod type_erasure;
 pub(crate) mod variation;

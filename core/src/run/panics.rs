@@ -7,22 +7,22 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::base::id::NodeId;
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
 use crate::sim::RunOutcome;
+use crate::sim::handler_status::HandlerStatus;
 use crate::workload::Problem;
 use crate::workload::problem_kind::ProblemKind;
 
 /// How a run ended, and the details that are needed to report an abnormal end.
-pub(super) struct RunEnd {
+pub(super) struct RunEnd<'a> {
     pub(super) outcome: Result<RunOutcome, Box<dyn Any + Send>>,
-    pub(super) running_handler: Option<(NodeId, &'static str)>,
+    pub(super) handler: &'a HandlerStatus,
     pub(super) now: Time,
     pub(super) max_events: u64,
 }
 
-impl RunEnd {
+impl RunEnd<'_> {
     /// Returns the problem that ended the run early, if any.
     pub(super) fn into_problem(self) -> Option<Problem> {
         match self.outcome {
@@ -30,8 +30,13 @@ impl RunEnd {
             Ok(RunOutcome::Livelock(time)) => {
                 let time = format_time(time);
                 let cause = "events cause each other without end, so the virtual time does not advance";
+                let last = self.handler.latest_call();
+                let last = format!("In the end {} was handling {}", last.node, last.input.describe());
                 let advice = "Look for messages or timers without delay that are repeated forever";
-                Some(Problem::new(ProblemKind::Livelock, format!("livelock: at {time}, {cause}. {advice}")))
+                Some(Problem::new(
+                    ProblemKind::Livelock,
+                    format!("livelock: at {time}, {cause}. {last}. {advice}"),
+                ))
             }
             Ok(RunOutcome::MaxEvents(time)) => {
                 let (time, limit) = (format_time(time), self.max_events);
@@ -50,7 +55,7 @@ impl RunEnd {
                 let detail = format!("{message}{}{at}", if location.is_some() { "," } else { "" });
                 let lines: Vec<&str> =
                     message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-                let event = match self.running_handler {
+                let event = match self.handler.describe_unfinished() {
                     Some((node, input)) => format!("{node} panicked{at}, handling {input} at {time}"),
                     None => format!("there was a panic{at}, outside the handlers, at {time}"),
                 };

@@ -90,6 +90,7 @@ pub(super) struct Command {
 }
 
 pub(super) const REGRESS: Command = Command { label: "rerun", name: "regress" };
+pub(super) const RUN: Command = Command { label: "rerun", name: "run" };
 pub(super) const VIEW: Command = Command { label: "see it", name: "view" };
 
 /// The text of a scenario, with a name that is the same whenever the text is.

@@ -11,6 +11,7 @@ use super::panics::{RunEnd, catch_node_panic};
 use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery, check_simulation};
 use super::snapshot_cache::SnapshotCache;
 use super::summary::{list_nodes_without_clients, passes, summarize_excusing};
+use super::supervision::Supervision;
 use super::variation::record_rare_paths;
 use super::{DrawnSchedule, Judgement, METRICS, Protocol, RepeatedRuns, SnapshotUnsupported, Summary};
 use crate::base::id::Members;
@@ -86,11 +87,14 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         // Deviations and snapshots need faults that stay where they are.
         let scenario =
             if scenario.reacts() { Cow::Owned(explicit(self, scenario)) } else { Cow::Borrowed(scenario) };
+        // The supervision copies the names.
+        let _names = scenario.show_roles::<N>();
         Box::new(TypedRuns::<N> {
             setup: scenario.setup::<N>(),
             load: scenario.workload_config::<N::Workload>(),
             serialization_check: SerializationCheck::check_all(),
             snapshots: SnapshotCache::default(),
+            supervision: Supervision::of_scenario(of::<N>(), &scenario),
             scenario,
         })
     }
@@ -124,20 +128,23 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     mut observer: Option<&mut dyn Observer>,
 ) -> Summary {
     let _names = scenario.show_roles::<N>();
+    let supervision = Supervision::of_scenario(of::<N>(), scenario);
+    supervision.vary(&setup.deviations, setup.reseed);
+
     let plan = RunPlan::from_setup(&setup);
     let shows_recovery = observer.is_some() && matches!(detail, Detail::Everything);
     let mut held = if shows_recovery { HeldEvents::new(&setup.members) } else { HeldEvents::default() };
     let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
     let (mut summary, recovery) = if scenario.measures_bytes() {
         let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);
-        let sim = build_sim(scenario, setup, detail.has_digest());
+        let sim = build_sim(scenario, setup, &supervision, detail.has_digest());
         let mut traffic = Traffic::new(scenario.nodes, regions, of_run).with_value_sizes(value_sizes);
         let run = run_to_end(sim, scenario.max_events, Some(&mut traffic));
         let (summary, recovery) = summarize_run::<N>(scenario, plan, run, detail, &mut held);
         let names = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
         (summary.with_bytes(traffic.finish(), &names), recovery)
     } else {
-        let sim = build_sim(scenario, setup, detail.has_digest());
+        let sim = build_sim(scenario, setup, &supervision, detail.has_digest());
         summarize_run::<N>(scenario, plan, run_to_end(sim, scenario.max_events, of_run), detail, &mut held)
     };
     recovery.extend_run(&mut summary, held, observer);
@@ -147,10 +154,12 @@ fn run_and_judge<N: Node<Workload: Workload>>(
 fn build_sim<'a, N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
+    supervision: &Supervision,
     has_digest: bool,
 ) -> JudgedSim<'a, N> {
     let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, None);
-    let sim = with_reactor(new_sim(scenario, setup), reactor).check_serialization();
+    let mut sim = with_reactor(new_sim(scenario, setup), reactor).check_serialization();
+    sim.report_handlers_to(supervision.status());
     if has_digest { sim } else { sim.without_digest() }
 }
 
@@ -339,14 +348,16 @@ struct TypedRuns<'a, N: Node<Workload: Workload>> {
     /// Payload variants that were checked for serialization in earlier runs.
     serialization_check: SerializationCheck,
     snapshots: SnapshotCache<N, CollectorOf<N>>,
+    supervision: Supervision,
 }
 
 impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
     fn sim(&self, deviations: &[Deviation]) -> JudgedSim<'static, N> {
         let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-        new_sim(&self.scenario, setup)
-            .with_serialization_check(self.serialization_check.clone())
-            .without_digest()
+        let mut sim = new_sim(&self.scenario, setup);
+        self.supervision.vary(deviations, None);
+        sim.report_handlers_to(self.supervision.status());
+        sim.with_serialization_check(self.serialization_check.clone()).without_digest()
     }
 
     fn judge_in_full(&self, deviations: &[Deviation]) -> Judgement {
@@ -405,8 +416,11 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             return Err(SnapshotUnsupported);
         }
         let _names = self.scenario.show_roles::<N>();
-        let TypedRuns { scenario, setup, load, snapshots, .. } = self;
-        let mut sim = snapshots.snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), false))?;
+        let TypedRuns { scenario, setup, load, snapshots, supervision, .. } = self;
+        supervision.vary(&setup.deviations, Some(reseed));
+        let mut sim = snapshots
+            .snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), supervision, false))?;
+        sim.report_handlers_to(supervision.status());
         sim.reseed(reseed);
         let mut run = run_to_end(sim, scenario.max_events, None);
         let log = run.sim.fault_history();
@@ -533,7 +547,7 @@ fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
     outcome: std::thread::Result<RunOutcome>,
     max_events: u64,
 ) -> Option<Problem> {
-    let run_end = RunEnd { outcome, running_handler: sim.running_handler(), now: sim.now(), max_events };
+    let run_end = RunEnd { outcome, handler: sim.handler_status(), now: sim.now(), max_events };
     let timer_storm = sim.timer_storm().map(|storm| Problem::new(ProblemKind::TimerStorm, storm.to_string()));
     timer_storm.or_else(|| run_end.into_problem())
 }

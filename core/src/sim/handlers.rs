@@ -2,6 +2,7 @@
 
 use super::clock::Clocks;
 use super::disk::Disk;
+use super::handler_status::InputKind;
 use super::host::NodeState;
 use super::{Observer as _, Sim, TraceEvent};
 use crate::base::id::{Members, NodeId};
@@ -13,8 +14,8 @@ use crate::node::client_hosts::{ClientHostEvent, HostedInputOf};
 use crate::node::inspection::{InspectedState, offers_state};
 use crate::node::kernel::KernelEvent;
 use crate::node::{
-    self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, Input, InputOf, Node, Outbox,
-    QueuedEffect, RngScope, Source,
+    self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, InputOf, Node, Outbox, QueuedEffect,
+    RngScope, Source,
 };
 use crate::workload::EventCollector;
 
@@ -52,9 +53,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let host = &mut self.hosts[id.index()];
         let env = self.env.for_handler(id, host.incarnation, source, self.now);
-        self.active_handler = Some((id, describe_input(&input)));
+        let running = self.handler.begin(id, InputKind::of(&input), self.now, self.counters.events);
         node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
-        self.end_handler(id);
+        running.end();
+        self.show_state(id);
         self.apply_effects_rare(id, outbox);
     }
 
@@ -67,10 +69,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.env.inputs.record((u64::from(id.0), source.to_seed_word()));
     }
 
-    /// Notes that a handler has returned, and shows the node's state to an observer that wants it.
+    /// Shows the state of a node whose handler has returned to an observer that wants it.
     #[inline(always)]
-    fn end_handler(&mut self, id: NodeId) {
-        self.active_handler = None;
+    fn show_state(&mut self, id: NodeId) {
         if const { offers_state::<N>() }
             && let Some(attached) = &mut self.observer
             && attached.observer.wants_states()
@@ -89,10 +90,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let env = self.env.for_handler(id, host.incarnation, Source::Peer(from), self.now);
         let node = host.running_node();
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
-        self.active_handler = Some((id, "a message"));
-        let ctx = &mut Context::new(&self.config, env, &mut outbox);
-        node.on_message(from, self.in_flight.remove(slot).1, ctx);
-        self.end_handler(id);
+        let running = self.handler.begin(id, InputKind::Message, self.now, self.counters.events);
+        {
+            let _scope = outbox.notes.begin_scope(id, self.now);
+            let ctx = &mut Context::new(&self.config, env, &mut outbox);
+            node.on_message(from, self.in_flight.remove(slot).1, ctx);
+        }
+        running.end();
+        self.show_state(id);
         self.apply_effects(id, outbox);
     }
 
@@ -115,10 +120,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             host.cold_state_mut().disk = Some(Disk::new(disk.clone()));
         }
         let env = self.env.for_handler(id, incarnation, Source::Start, self.now);
-        self.active_handler = Some((id, "its start"));
+        let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
-        self.end_handler(id);
+        running.end();
+        self.show_state(id);
         self.counters.restarts += u64::from(incarnation > 0);
         self.apply_effects_rare(id, outbox);
     }
@@ -249,16 +255,5 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Effect::Emit(_) => unreachable!("an outbox stores events as `QueuedEffect::Emit`"),
             Effect::Ask(service, request_id, ask) => self.ask_service(id, service, request_id, ask),
         }
-    }
-}
-
-/// Returns a description of an input for error messages.
-const fn describe_input<R, M, T>(input: &Input<R, M, T>) -> &'static str {
-    match input {
-        Input::Request(..) => "a request",
-        Input::Message(..) => "a message",
-        Input::Timer(_) => "a timer",
-        Input::Topology => "the topology",
-        Input::Answer(..) => "a service's answer",
     }
 }

@@ -39,6 +39,7 @@ mod disk;
 mod event;
 pub mod fault;
 mod faults;
+pub(crate) mod handler_status;
 mod handlers;
 mod host;
 pub(crate) mod in_flight;
@@ -91,6 +92,7 @@ use deliverer::Deliverers;
 use digest::RunningDigest;
 use disk::Disks;
 use faults::FaultSchedule;
+use handler_status::HandlerStatus;
 use handlers::NodeEnvironment;
 use host::{Host, QueuedInput};
 use injection::FaultInjector;
@@ -135,7 +137,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     outbox: Option<Box<Outbox<N>>>,
     /// The switch that `outbox` has, too.
     rare_paths: Option<RarePathSwitch>,
-    active_handler: Option<(NodeId, &'static str)>,
+    handler: Arc<HandlerStatus>,
 
     // Messages between nodes, in the order in which `messages.rs` uses the fields.
     serialization_check: SerializationCheck,
@@ -246,7 +248,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             },
             livelock: LivelockCheck::new(),
             rare_paths: None,
-            active_handler: None,
+            handler: Arc::default(),
             has_started: false,
             backlogs: Backlogs::default(),
             collector,

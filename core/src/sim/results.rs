@@ -74,13 +74,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the node whose handler is running, and a description of its input. After a panic, this is the node that panicked.
     pub fn running_handler(&self) -> Option<(NodeId, &'static str)> {
-        self.active_handler
+        self.handler.describe_unfinished()
     }
 
     /// Returns the node whose handler is running, or else the first few nodes that have handled an input at this instant.
     pub(crate) fn active_nodes(&self) -> Vec<NodeId> {
         const MAX_NODES: usize = 100;
-        if let Some((node, _)) = self.active_handler {
+        if let Some((node, _)) = self.running_handler() {
             return vec![node];
         }
         let is_active: &dyn Fn(&NodeId) -> bool = &|node| self.hosts[node.index()].had_input_at(self.now);

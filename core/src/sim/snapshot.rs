@@ -1,5 +1,7 @@
 //! Snapshots of a running cluster. A search whose runs all begin alike resumes them from a snapshot, instead of repeating the beginning.
 
+use std::sync::Arc;
+
 use rumormill_node::internal::{RarePathSwitch, with_rare_paths};
 
 use super::{RunOutcome, Sim};
@@ -13,7 +15,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// the clients or the event collector cannot be copied.
     pub fn snapshot(&self) -> Option<Sim<'static, N, W>> {
         let Sim { now, bounds, livelock, adjusts_deliveries, timeout, .. } = *self;
-        let Sim { timer_generation, counters, active_handler, has_started, .. } = *self;
+        let Sim { timer_generation, counters, has_started, .. } = *self;
         let mut hosts = Vec::with_capacity(self.hosts.len());
         for host in &self.hosts {
             hosts.push(host.snapshot()?);
@@ -46,7 +48,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             outbox: Some(Box::new(with_rare_paths(Outbox::new(), rare_paths.clone()))),
             rare_paths,
             counters,
-            active_handler,
+            handler: Arc::default(),
             has_started,
             backlogs: self.backlogs.clone(),
             collector,

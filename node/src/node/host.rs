@@ -283,6 +283,7 @@ pub fn start<N: Node>(
     env: HandlerEnv<'_>,
     outbox: &mut Outbox<N>,
 ) -> N {
+    let _scope = outbox.notes.begin_scope(env.me, env.host_time);
     N::start(config, durable, &mut Context::new(config, env, outbox))
 }
 
@@ -295,6 +296,7 @@ pub fn dispatch<N: Node>(
     env: HandlerEnv<'_>,
     outbox: &mut Outbox<N>,
 ) {
+    let _scope = outbox.notes.begin_scope(env.me, env.host_time);
     let ctx = &mut Context::new(config, env, outbox);
     match input {
         Input::Request(request, call) => node.on_request(request, call, ctx),

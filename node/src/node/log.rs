@@ -7,6 +7,8 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+#[cfg(any(feature = "log", feature = "tracing"))]
+use super::notes::{Destination, Redirection};
 use crate::base::id::NodeId;
 use crate::base::text::{format_count, log_line};
 use crate::base::time::Time;
@@ -114,5 +116,28 @@ pub struct NoteSink(pub Option<LogQueue>);
 impl fmt::Debug for NoteSink {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NoteSink").finish_non_exhaustive()
+    }
+}
+
+/// A guard that a host keeps during a handler, so that lines of `log` and `tracing` become its notes. Without
+/// those features it is empty.
+#[derive(Debug)]
+pub struct NoteScope {
+    #[cfg(any(feature = "log", feature = "tracing"))]
+    _redirection: Option<Redirection>,
+}
+
+impl NoteSink {
+    /// Begins the scope of a handler of this node at this time.
+    #[inline(always)]
+    #[cfg_attr(
+        not(any(feature = "log", feature = "tracing")),
+        expect(unused_variables, reason = "the guard is empty")
+    )]
+    pub fn begin_scope(&self, node: NodeId, at: Time) -> NoteScope {
+        NoteScope {
+            #[cfg(any(feature = "log", feature = "tracing"))]
+            _redirection: self.0.clone().map(|queue| Redirection::to(Destination { queue, node, at })),
+        }
     }
 }

@@ -34,6 +34,8 @@ pub mod library;
 pub mod log;
 pub(crate) mod log_files;
 pub(crate) mod machine_settings;
+#[cfg(any(feature = "log", feature = "tracing"))]
+pub mod notes;
 #[doc(hidden)]
 pub mod program_disks;
 pub(crate) mod rare_paths;

@@ -47,7 +47,15 @@ pub(crate) fn save_failure_of_program(
     scenario: &Scenario,
     program: Option<&SavedProgram>,
 ) -> Result<SavedFile, Failure> {
-    let text = explicit_json(protocol, scenario, program)?;
+    save_text(scenario, &explicit_json(protocol, scenario, program)?)
+}
+
+/// Saves a scenario that still draws from its seed. Writing its choices out would need a run that ends.
+pub(crate) fn save_as_drawn(scenario: &Scenario) -> Result<PathBuf, Failure> {
+    Ok(save_text(scenario, &to_document(scenario)?.root().pretty())?.path)
+}
+
+fn save_text(scenario: &Scenario, text: &str) -> Result<SavedFile, Failure> {
     let folder = Path::new(FOLDER);
     let to_failure = |error| Failure::io("failures/: cannot save the failing scenario", &error);
     std::fs::create_dir_all(folder).map_err(to_failure)?;

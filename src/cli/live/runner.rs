@@ -14,12 +14,12 @@ use rumormill_core::internal::with_shown_labels;
 
 use super::settings::{Changes, Settings};
 use crate::base::id::NodeId;
+use crate::base::thread_pool::STACK_BYTES;
 use crate::base::time::{Span, Time};
 use crate::campaign::progress::now;
 use crate::cli::Failure;
 use crate::cli::page::{Annotations, RunPage};
 use crate::cli::program::resource_failure;
-use crate::interrupt::STACK_BYTES;
 use crate::packets::new_recorder;
 use crate::picture::RunView;
 use crate::picture::live::{self, Controls};

@@ -14,6 +14,7 @@ use crate::base::topology::Topology;
 use crate::node::Node;
 use crate::node::log::LogQueue;
 use crate::run::explicit::explicit_schedule;
+use crate::run::supervision::Supervision;
 use crate::run::{of, read};
 use crate::scenario::document::Raw;
 use crate::scenario::groups::NodeGroup;
@@ -213,6 +214,8 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         let mut sim = build_sim::<N>(&scenario);
         let log = LogQueue::default();
         sim.write_notes_to(&log);
+        let supervision = Supervision::of_cluster(scenario.seed);
+        sim.report_handlers_to(supervision.status());
         sim.start_nodes();
         Cluster {
             sim,
@@ -225,6 +228,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
             run_failed: Cell::new(false),
             log,
             _names: names,
+            _supervision: supervision,
         }
     }
 }

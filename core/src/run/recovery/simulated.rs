@@ -64,8 +64,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'_, '_, 'a, N, W> {
         if problem.is_some() || matches!(outcome, Ok(RunOutcome::MaxEvents(_))) {
             return None;
         }
-        let (running_handler, now) = (sim.running_handler(), sim.now());
-        *problem = RunEnd { outcome, running_handler, now, max_events: MAX_EVENTS }.into_problem();
+        *problem = RunEnd { outcome, handler: sim.handler_status(), now: sim.now(), max_events: MAX_EVENTS }
+            .into_problem();
         problem.is_none().then_some(())
     }
 }

@@ -1,0 +1,56 @@
+//! Holds back a thread that aborts, as Rust makes it do after a stack overflow, until it has been reported.
+//!
+//! The process dies as soon as the signal handler of SIGABRT returns, and safe code cannot run in one. But it
+//! can have the handler write to a pipe, and that blocks for as long as the pipe is full.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+static IS_PENDING: AtomicBool = AtomicBool::new(false);
+
+/// Returns whether a thread is being held back.
+pub(super) fn is_pending() -> bool {
+    IS_PENDING.load(Ordering::Relaxed)
+}
+
+/// Lets a pending abort end the process.
+pub(super) fn release() {
+    IS_PENDING.store(false, Ordering::Relaxed);
+}
+
+/// Installs the signal handler. After an error, an abort ends the process at once.
+#[cfg(unix)]
+pub(super) fn hold_back(watchdog: std::thread::Thread) -> std::io::Result<()> {
+    use std::io::{self, Read as _, Write as _};
+    use std::os::fd::OwnedFd;
+    use std::os::unix::net::UnixStream;
+
+    use signal_hook::consts::SIGABRT;
+    use signal_hook::low_level::pipe::register;
+
+    /// Maximum number of polls for which an abort waits. The watchdog itself may have run out of memory.
+    const MAX_POLLS: u32 = 200;
+
+    let (mut signals, signal_writer) = io::pipe()?;
+    let (mut barrier, mut barrier_writer) = io::pipe()?;
+    let open_barrier_later = move || {
+        IS_PENDING.store(signals.read_exact(&mut [0]).is_ok(), Ordering::Relaxed);
+        watchdog.unpark();
+        for _ in (0..MAX_POLLS).take_while(|_| is_pending()) {
+            std::thread::sleep(super::watchdog::POLL_INTERVAL);
+        }
+        _ = io::copy(&mut barrier, &mut io::sink());
+    };
+    super::spawn_and_wait(1 << 16, Box::new(open_barrier_later))?;
+
+    register(SIGABRT, signal_writer)?;
+    // This makes the pipe non-blocking, so the loop ends when it is full.
+    register(SIGABRT, barrier_writer.try_clone()?)?;
+    while barrier_writer.write(&[0; 4_096]).is_ok() {}
+    // The standard library has this call only for sockets, but it works for any file.
+    UnixStream::from(OwnedFd::from(barrier_writer)).set_nonblocking(false)
+}
+
+#[cfg(not(unix))]
+pub(super) fn hold_back(_watchdog: std::thread::Thread) -> std::io::Result<()> {
+    Ok(())
+}

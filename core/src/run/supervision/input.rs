@@ -1,0 +1,119 @@
+//! Finds the input of a handler that does not return, by repeating its run up to the call.
+
+use std::collections::BTreeMap;
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
+use std::time::Duration;
+
+use rumormill_node::internal::with_shown_labels;
+
+use super::{RUNS, Recipe, spawn_and_wait};
+use crate::base::text::{printable, truncate_chars};
+use crate::base::thread_pool::{STACK_BYTES, lock};
+use crate::base::time::Time;
+use crate::sim::handler_status::{HandlerCall, InputKind};
+use crate::sim::{Observer, TraceEvent};
+use crate::watch::descriptions::describe_payload;
+
+/// Maximum length of the text of an input, in characters.
+const MAX_CHARS: usize = 200;
+
+/// Real time between two checks whether the report can still wait for the input.
+const CHECK_INTERVAL: Duration = Duration::from_millis(5);
+
+/// A thread that waits for one run to repeat.
+pub(super) struct Repeater(Sender<Box<dyn FnOnce() + Send>>);
+
+impl Repeater {
+    pub(super) fn spawn() -> std::io::Result<Repeater> {
+        let (sender, tasks) = channel::<Box<dyn FnOnce() + Send>>();
+        spawn_and_wait(STACK_BYTES, Box::new(move || tasks.iter().for_each(|task| task())))?;
+        Ok(Repeater(sender))
+    }
+
+    /// Returns words such as "the timer `Repair`", or `None` if no observer sees the call in time.
+    pub(super) fn describe_input(
+        &self,
+        recipe: Recipe,
+        call: HandlerCall,
+        timeout: Duration,
+    ) -> Option<String> {
+        let (sender, description) = channel();
+        let repeat = move || {
+            let mut finder = InputFinder { call, events: 0, requests: BTreeMap::new(), sender };
+            recipe.protocol.run(&recipe.scenario, recipe.reseed, Some(&mut finder));
+        };
+        self.0.send(Box::new(with_shown_labels(repeat))).ok()?;
+
+        for _ in 0..timeout.as_millis() / CHECK_INTERVAL.as_millis() {
+            match description.recv_timeout(CHECK_INTERVAL) {
+                Err(RecvTimeoutError::Timeout) if !has_second_overflow() => {}
+                result => return result.ok()?,
+            }
+        }
+        None
+    }
+}
+
+/// Returns whether a further thread has overflowed its stack. It cannot be held back, and kills the process
+/// within a fraction of a second.
+fn has_second_overflow() -> bool {
+    lock(&RUNS)
+        .iter()
+        .filter_map(|run| run.thread.measure())
+        .any(|usage| usage.has_faulted && !usage.is_aborting)
+}
+
+struct InputFinder {
+    call: HandlerCall,
+    events: u64,
+    /// The requests to the node, by the index of their operation.
+    requests: BTreeMap<usize, String>,
+    sender: Sender<Option<String>>,
+}
+
+impl InputFinder {
+    fn describe_event(&self, event: &TraceEvent<'_>) -> Option<String> {
+        let (node, text) = match (self.call.input, *event) {
+            (InputKind::Start, TraceEvent::Start(node, 1..)) => (node, "its restart".to_owned()),
+            (InputKind::Message, TraceEvent::Deliver(envelope, body)) => (
+                envelope.dst,
+                format!("the message `{}` from {}", describe_payload(body, MAX_CHARS), envelope.src),
+            ),
+            (InputKind::Request, TraceEvent::Request(operation, _, node)) => {
+                (node, format!("the request `{}`", self.requests.get(&operation)?))
+            }
+            (InputKind::Timer, TraceEvent::Timer(node, timer)) => (
+                node,
+                format!("the timer `{}`", truncate_chars(&printable(&format!("{timer:?}")), MAX_CHARS)),
+            ),
+            (InputKind::Answer, TraceEvent::Told(node, service, body)) => {
+                (node, format!("the answer `{}` of {service}", describe_payload(body, MAX_CHARS)))
+            }
+            _ => return None,
+        };
+        (node == self.call.node).then_some(text)
+    }
+}
+
+impl Observer for InputFinder {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if let TraceEvent::Invoke(operation, _, node, request, _) = *event
+            && node == self.call.node
+        {
+            self.requests.insert(operation, describe_payload(request, MAX_CHARS));
+        }
+
+        self.events += u64::from(!event.is_annotation());
+        if self.events == self.call.events {
+            _ = self.sender.send(self.describe_event(event).filter(|_| now == self.call.at));
+            // The handler would be next, and the process is about to end.
+            loop {
+                std::thread::park();
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! What the operating system says about the thread of a run. Only Linux says anything, in `/proc`.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The unit of CPU times in `/proc`, in milliseconds.
+const TICK_MILLIS: u64 = 10;
+
+/// The smallest size of a page, in bytes. With larger pages, memory is underestimated.
+const PAGE_BYTES: u64 = 4_096;
+
+const SIGABRT: u32 = 6;
+const SIGSEGV: u32 = 11;
+
+/// A thread that runs handlers.
+pub(super) struct NodeThread {
+    /// In a test, this is the name of the test.
+    pub(super) name: Option<String>,
+    stat_file: Option<PathBuf>,
+}
+
+/// A measurement of a thread.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Usage {
+    pub(super) cpu_time: Duration,
+    /// The resident memory of the whole process.
+    pub(super) memory_bytes: u64,
+    pub(super) is_asleep: bool,
+    /// Whether the thread is in the signal handler of SIGABRT, and in that of SIGSEGV.
+    pub(super) is_aborting: bool,
+    pub(super) has_faulted: bool,
+}
+
+impl NodeThread {
+    pub(super) fn current() -> Arc<NodeThread> {
+        thread_local! {
+            static CURRENT: Arc<NodeThread> = Arc::new(NodeThread::look_up());
+        }
+        CURRENT.with(Arc::clone)
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the name only appears in a report")]
+    fn look_up() -> NodeThread {
+        let folder = std::fs::read_link("/proc/thread-self").ok();
+        NodeThread {
+            name: std::thread::current().name().map(str::to_owned),
+            stat_file: folder.map(|folder| Path::new("/proc").join(folder).join("stat")),
+        }
+    }
+
+    pub(super) fn measure(&self) -> Option<Usage> {
+        let bytes = std::fs::read(self.stat_file.as_ref()?).ok()?;
+        let text = String::from_utf8_lossy(&bytes);
+        // The fields have the numbers of proc_pid_stat(5). The second is a name, which may have spaces.
+        let fields = Vec::from_iter(text.rsplit_once(')')?.1.split_whitespace());
+        let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
+
+        // A signal is blocked while its handler runs.
+        let blocked_signals = field(32)?;
+        let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
+        Some(Usage {
+            cpu_time: Duration::from_millis((field(14)? + field(15)?) * TICK_MILLIS),
+            memory_bytes: field(24)? * PAGE_BYTES,
+            is_asleep: fields[0] == "S",
+            is_aborting: is_handling(SIGABRT),
+            has_faulted: is_handling(SIGSEGV),
+        })
+    }
+}

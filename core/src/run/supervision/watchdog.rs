@@ -1,0 +1,184 @@
+//! The thread that notices a handler which does not return.
+//!
+//! It counts the CPU time of the handler's thread, so a busy machine, a debugger or a full pipe fails no node.
+
+use std::sync::{Arc, Once};
+use std::time::Duration;
+
+use super::input::Repeater;
+use super::report::{self, Symptom};
+use super::thread_usage::Usage;
+use super::{RUNS, aborts, spawn_and_wait};
+use crate::base::thread_pool::lock;
+use crate::base::time::Span;
+
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The environment variable that replaces [`DEFAULT_LIMIT`].
+pub(super) const LIMIT_VARIABLE: &str = "RUMORMILL_HANDLER_LIMIT";
+
+/// Maximum CPU time of one call of a handler.
+const DEFAULT_LIMIT: Duration = Duration::from_secs(5);
+
+/// The factor by which the limit is longer where only real time is known.
+const REAL_TIME_FACTOR: u32 = 12;
+
+/// The growth of memory during one call, in bytes, from which the limit is shorter, and by which factor.
+/// A loop that sends messages may fill the memory within seconds.
+const MAX_GROWTH_BYTES: u64 = 2 << 30;
+const GROWTH_FACTOR: u32 = 10;
+
+/// Number of polls after which an abort is taken to have come from outside the handlers.
+const ABORT_POLLS: u32 = 6;
+
+/// How long the present call of a handler has lasted. Polls stand for real time, because they stop together
+/// with the process.
+#[derive(Debug, Default)]
+pub(super) struct Delay {
+    polls: u32,
+    polls_asleep: u32,
+    first_usage: Option<Usage>,
+}
+
+impl Delay {
+    /// Counts a poll that has found the same call running. Returns what is wrong with it, if anything.
+    fn count_poll(&mut self, usage: Option<Usage>, limit: Duration) -> Option<Symptom> {
+        self.polls += 1;
+        let Some(usage) = usage else {
+            if aborts::is_pending() && self.polls >= ABORT_POLLS / 2 {
+                return Some(Symptom::Abort);
+            }
+            let limit = limit * REAL_TIME_FACTOR;
+            let is_late = self.first_usage.is_none() && POLL_INTERVAL * self.polls >= limit;
+            return is_late.then_some(Symptom::RealTime(limit));
+        };
+        if aborts::is_pending() && usage.is_aborting {
+            return Some(if usage.has_faulted { Symptom::StackOverflow } else { Symptom::Abort });
+        }
+
+        self.polls_asleep += u32::from(usage.is_asleep);
+        let first = self.first_usage.get_or_insert(usage);
+        let cpu_time = usage.cpu_time.saturating_sub(first.cpu_time);
+        let has_grown = usage.memory_bytes.saturating_sub(first.memory_bytes) >= MAX_GROWTH_BYTES;
+        if cpu_time >= limit {
+            Some(Symptom::CpuTime(limit))
+        } else if has_grown && cpu_time >= limit / GROWTH_FACTOR {
+            Some(Symptom::Memory)
+        } else {
+            (POLL_INTERVAL * self.polls_asleep >= limit).then_some(Symptom::Waits)
+        }
+    }
+}
+
+/// Starts the watchdog, once. If no thread can be spawned, runs are not supervised.
+pub(super) fn start() {
+    static STARTED: Once = Once::new();
+    STARTED.call_once(|| {
+        let limit = read_limit();
+        if !limit.is_zero() {
+            _ = spawn_threads(limit);
+        }
+    });
+}
+
+fn spawn_threads(limit: Duration) -> std::io::Result<()> {
+    const STACK_BYTES: usize = 1 << 20;
+    let repeater = Repeater::spawn()?;
+    let watchdog = spawn_and_wait(STACK_BYTES, Box::new(move || watch(limit, &repeater)))?;
+    aborts::hold_back(watchdog)
+}
+
+#[expect(clippy::disallowed_methods, reason = "the limit changes no run")]
+fn read_limit() -> Duration {
+    let Ok(text) = std::env::var(LIMIT_VARIABLE) else { return DEFAULT_LIMIT };
+    let Ok(limit) = text.parse::<Span>() else {
+        report::write_to_stderr(&format!(
+            "warning: {LIMIT_VARIABLE}={text:?} is ignored; write a time such as 30s, or 0s for no limit\n"
+        ));
+        return DEFAULT_LIMIT;
+    };
+    Duration::from_nanos(limit.as_nanos())
+}
+
+fn watch(limit: Duration, repeater: &Repeater) {
+    let mut has_warned = false;
+    let mut abort_polls = 0;
+    loop {
+        std::thread::park_timeout(POLL_INTERVAL);
+        let mut findings = Vec::new();
+        for run in lock(&RUNS).iter() {
+            let mut delay = lock(&run.delay);
+            // An abort cannot wait for the next round.
+            if aborts::is_pending() && !run.status.poll() {
+                *delay = Delay::default();
+            }
+            // The second poll shows that the measurement belongs to the same call.
+            if run.status.poll()
+                && let usage = run.thread.measure()
+                && run.status.poll()
+            {
+                let call = run.status.latest_call();
+                findings
+                    .extend(delay.count_poll(usage, limit).map(|symptom| (Arc::clone(run), call, symptom)));
+            } else {
+                *delay = Delay::default();
+            }
+        }
+
+        for (run, call, symptom) in findings {
+            if symptom != Symptom::Waits {
+                report::end_process(&run, call, symptom, repeater);
+            }
+            if !std::mem::replace(&mut has_warned, true) {
+                report::warn(&run, call, symptom);
+            }
+        }
+
+        abort_polls += u32::from(aborts::is_pending());
+        if abort_polls >= ABORT_POLLS {
+            aborts::release();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the first symptom within an hour, and the number of its poll.
+    fn find_symptom(usage_at: impl Fn(u32) -> Option<Usage>) -> Option<(u32, Symptom)> {
+        let mut delay = Delay::default();
+        (0..36_000).find_map(|poll| Some((poll, delay.count_poll(usage_at(poll), DEFAULT_LIMIT)?)))
+    }
+
+    fn computing(poll: u32) -> Usage {
+        Usage { cpu_time: Duration::from_secs(100) + POLL_INTERVAL * poll, ..Usage::default() }
+    }
+
+    #[test]
+    fn only_the_cpu_time_of_the_call_counts() {
+        assert_eq!(find_symptom(|poll| Some(computing(poll))), Some((50, Symptom::CpuTime(DEFAULT_LIMIT))));
+        assert_eq!(find_symptom(|poll| Some(computing(poll / 1_000))), None);
+    }
+
+    #[test]
+    fn a_loop_that_fills_the_memory_is_stopped_early() {
+        let growing = |poll| Some(Usage { memory_bytes: u64::from(poll) << 28, ..computing(poll) });
+        assert_eq!(find_symptom(growing), Some((8, Symptom::Memory)));
+        let beside_others = |poll| Some(Usage { memory_bytes: u64::from(poll) << 28, ..computing(0) });
+        assert_eq!(find_symptom(beside_others), None);
+    }
+
+    #[test]
+    fn a_call_that_sleeps_only_waits() {
+        assert_eq!(
+            find_symptom(|_| Some(Usage { is_asleep: true, ..computing(0) })),
+            Some((49, Symptom::Waits))
+        );
+    }
+
+    #[test]
+    fn without_cpu_times_a_call_has_a_minute() {
+        assert_eq!(find_symptom(|_| None), Some((599, Symptom::RealTime(Duration::from_secs(60)))));
+    }
+}
