@@ -222,7 +222,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let goes_down =
             host.down_faults == 1 && (matches!(host.state, NodeState::Up(_)) || self.now == Time::ZERO);
         let time = host.timestamp_after_inputs(self.now);
-        let mut inbox = host.crash();
+        let (surviving, loses_writes) = surviving_disk.unzip();
+        let mut inbox = host.crash(surviving);
         self.counters.crashes += u64::from(goes_down);
         if loss == DataLoss::WholeDisk {
             self.hosts[id.index()].wipe();
@@ -233,12 +234,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.faults.crashes.push((id, time));
             self.record_rare(TraceEvent::Crash(id), &());
         }
-        if let Some((state, loses_writes)) = surviving_disk {
-            self.hosts[id.index()].state = NodeState::Down(state);
-            if loses_writes {
-                self.disks.counters.lossy_crashes += 1;
-                self.record_rare(TraceEvent::WritesLost(id), &());
-            }
+        if loses_writes == Some(true) {
+            self.disks.counters.lossy_crashes += 1;
+            self.record_rare(TraceEvent::WritesLost(id), &());
         }
         if const { N::DURABILITY.needs_sync() } {
             self.lose_files(id, loss);

@@ -193,10 +193,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         if const { N::DURABILITY.needs_sync() } {
-            let syncs = self.block_effects(id, &mut outbox);
+            let mut syncs = self.block_effects(id, &mut outbox);
             self.drain_outbox(id, outbox);
-            for sync in syncs {
+            for sync in syncs.drain(..) {
                 self.begin_sync(id, sync);
+            }
+            if let Some(outbox) = &mut self.outbox {
+                // The next sync reuses the memory.
+                outbox.syncs = syncs;
             }
             if self.fault_injector.is_some() {
                 self.inject_write_fault(id);

@@ -204,9 +204,9 @@ impl<N: Node> Host<N> {
     }
 
     /// Stops the node and drops its timers. Keeps the disk and returns the inbox.
-    pub(crate) fn crash(&mut self) -> VecDeque<QueuedInput<N>> {
+    pub(crate) fn crash(&mut self, surviving: Option<N::Durable>) -> VecDeque<QueuedInput<N>> {
         if let NodeState::Up(node) = &self.state {
-            self.state = NodeState::Down(node.to_durable());
+            self.state = NodeState::Down(surviving.unwrap_or_else(|| node.to_durable()));
             self.incarnation += 1;
         }
         self.cold_state.take().map(|cold| cold.inbox).unwrap_or_default()

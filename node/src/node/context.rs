@@ -142,12 +142,20 @@ impl<'a, N: Node> Context<'a, N> {
         let target_len = list.len() + k.min(available);
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
             // All candidates or over half of all ids are needed, so random draws would mostly hit picked nodes. Shuffle instead.
-            let mut candidates: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
+            // The candidates stand at the end of the list, which saves an allocation.
+            let old_len = list.len();
+            list.extend((0..members.id_count()).map(NodeId));
             if k < available {
-                self.rng().shuffle(&mut candidates);
+                self.rng().shuffle(&mut list[old_len..]);
             }
-            candidates.retain(|node| can_pick(*node, list));
-            return list.extend(&candidates[..k.min(available)]);
+            let mut end = old_len;
+            for index in old_len..list.len() {
+                if can_pick(list[index], &list[..old_len]) {
+                    list[end] = list[index];
+                    end += 1;
+                }
+            }
+            return list.truncate(target_len);
         }
         // Move the generator into a local variable, so that its state can stay in registers during the loop.
         let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());

@@ -184,11 +184,12 @@ impl<N: Node> Outbox<N> {
         Outbox { notes: NoteSink(Some(log.clone())), ..Outbox::new() }
     }
 
-    /// Copies all that the host has attached to the outbox of an outer node, for the handler of a role.
+    /// Copies all that the host has attached to another outbox, such as that of the node around a role.
     pub(super) fn inherit_from<M: Node>(&mut self, outer: &Outbox<M>) {
         // The pattern names every field, so that a new one cannot be forgotten here.
-        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes } = outer;
+        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes, rare_paths } = outer;
         self.notes = notes.clone();
+        self.rare_paths = rare_paths.clone();
     }
 
     /// Prepares the outbox for the next handler.
@@ -226,24 +227,26 @@ impl<N: Node> Outbox<N> {
     /// Removes and returns the effects and syncs that follow the first blocking sync. Returns `None` if no sync blocks.
     #[doc(hidden)]
     pub fn split_off_blocked(&mut self) -> Option<Box<Outbox<N>>> {
+        self.move_blocked_to(&mut None)
+    }
+
+    /// Like [`split_off_blocked`](Outbox::split_off_blocked), but reuses the memory of an empty outbox.
+    #[doc(hidden)]
+    pub fn move_blocked_to(&mut self, spare: &mut Option<Box<Outbox<N>>>) -> Option<Box<Outbox<N>>> {
         let is_blocking = |sync: &SyncRequest<N>| sync.timer.is_none();
         let index = self.syncs.iter().position(is_blocking)?;
         let SyncRequest { effects_before, receivers_before, .. } = self.syncs[index];
-        let mut syncs = self.syncs.split_off(index + 1);
-        for sync in &mut syncs {
+
+        let mut blocked = spare.take().unwrap_or_default();
+        blocked.syncs.extend(self.syncs.drain(index + 1..));
+        for sync in &mut blocked.syncs {
             sync.effects_before -= effects_before;
             sync.receivers_before -= receivers_before;
         }
-        let effects = self.effects.split_off(effects_before);
-        let receivers = self.receivers.split_off(receivers_before);
-        Some(Box::new(Outbox {
-            effects,
-            receivers,
-            next_reply: 0,
-            syncs,
-            notes: self.notes.clone(),
-            rare_paths: self.rare_paths.clone(),
-        }))
+        blocked.effects.extend(self.effects.drain(effects_before..));
+        blocked.receivers.extend(self.receivers.drain(receivers_before..));
+        blocked.inherit_from(self);
+        Some(blocked)
     }
 
     /// Removes all effects after the host has applied them.

@@ -25,11 +25,13 @@ pub(crate) struct Disk<N: Node> {
     pending: VecDeque<(Time, SyncRequest<N>)>,
     /// The effects that the node requested after a blocking sync. They wait here until the sync finishes.
     blocked_effects: Option<Box<Outbox<N>>>,
+    /// An empty outbox for the next blocking sync, which would otherwise allocate several times.
+    spare_outbox: Option<Box<Outbox<N>>>,
 }
 
 impl<N: Node> Disk<N> {
     pub(crate) fn new(synced: N::Durable) -> Box<Disk<N>> {
-        Box::new(Disk { synced, pending: VecDeque::new(), blocked_effects: None })
+        Box::new(Disk { synced, pending: VecDeque::new(), blocked_effects: None, spare_outbox: None })
     }
 
     pub(crate) fn blocks_node(&self) -> bool {
@@ -48,6 +50,18 @@ impl<N: Node> Disk<N> {
         let pending = self.pending.iter().map(|(_, sync)| sync.state.clone());
         std::iter::once(self.synced.clone()).chain(pending).chain(current).collect()
     }
+
+    /// Like [`versions`](Disk::versions), without copying what the disk has.
+    fn into_versions(self, node: &N) -> Vec<N::Durable> {
+        let current = (!self.blocks_node()).then(|| node.to_durable());
+        let mut versions = Vec::with_capacity(self.pending.len() + 2);
+        versions.push(self.synced);
+        for (_, sync) in self.pending {
+            versions.push(sync.state);
+        }
+        versions.extend(current);
+        versions
+    }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
@@ -59,7 +73,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(crate) fn block_effects(&mut self, id: NodeId, outbox: &mut Outbox<N>) -> Vec<SyncRequest<N>> {
         // The kernel of a program has effects while its node is down, but no syncs.
         if let Some(disk) = self.disk_mut(id) {
-            disk.blocked_effects = outbox.split_off_blocked();
+            disk.blocked_effects = outbox.move_blocked_to(&mut disk.spare_outbox);
         }
         std::mem::take(&mut outbox.syncs)
     }
@@ -119,8 +133,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Applies the effects that have waited for a sync, if that sync has finished.
     pub(crate) fn unblock(&mut self, id: NodeId) {
-        let idle_disk = self.disk_mut(id).filter(|disk| disk.pending.is_empty());
-        if let Some(effects) = idle_disk.and_then(|disk| disk.blocked_effects.take()) {
+        if let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk
+            && disk.pending.is_empty()
+            && let Some(effects) = disk.blocked_effects.take()
+        {
+            // The outbox of these effects takes its place.
+            disk.spare_outbox = self.outbox.take();
             self.apply_blocked_effects(id, effects);
         }
     }
@@ -157,22 +175,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the state that survives a crash now, and whether it lacks any writes. `None` if the node is down or loses its whole disk.
     pub(crate) fn surviving_state(&mut self, id: NodeId, loss: DataLoss) -> Option<(N::Durable, bool)> {
         let disk = self.hosts[id.index()].cold_state_mut().disk.take()?;
-        let versions = disk.versions(self.node(id)?);
-        let latest = versions.last()?;
+        let mut versions = disk.into_versions(self.node(id)?);
+        let latest_hash = hash_of(versions.last()?);
         let stream = &mut self.disks.key(id, self.now).stream();
         let state = match loss {
-            DataLoss::Nothing => latest.clone(),
+            DataLoss::Nothing => versions.pop()?,
             DataLoss::SomeUnsynced if N::DURABILITY == Durability::FilesOnSync => {
                 mix_files(&versions, stream)
             }
             DataLoss::SomeUnsynced => pick_version(&versions, stream).clone(),
-            DataLoss::AllUnsynced => versions[0].clone(),
+            DataLoss::AllUnsynced => versions.swap_remove(0),
             // The number is that of a state of the program's files.
-            DataLoss::AllButState(_) if N::program_disks(&self.config).is_some() => versions[0].clone(),
-            DataLoss::AllButState(number) => CrashStates::new(versions.clone(), N::DURABILITY).get(number),
+            DataLoss::AllButState(_) if N::program_disks(&self.config).is_some() => versions.swap_remove(0),
+            DataLoss::AllButState(number) => CrashStates::new(versions, N::DURABILITY).get(number),
             DataLoss::WholeDisk => return None,
         };
-        let loses_writes = hash_of(&state) != hash_of(latest);
+        let loses_writes = hash_of(&state) != latest_hash;
         Some((state, loses_writes))
     }
 }

@@ -88,6 +88,12 @@ impl<'a> Iterator for BlockIter<'a> {
             };
         }
     }
+
+    #[inline]
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        let len = self.current.len() + self.full.len() * BLOCK_LEN + self.tail.len();
+        (len, Some(len))
+    }
 }
 
 impl Blocks {

@@ -115,6 +115,7 @@ pub const FINGERPRINTS: u64 = 1 << 53;
 
 impl ValueSet {
     /// Adds the value. Returns `false` if it was already in the set.
+    #[inline]
     pub fn insert(&mut self, value: Value) -> bool {
         self.insert_cloned(&value).1
     }
