@@ -94,7 +94,7 @@ pub(super) fn optimised_command() -> String {
     let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());
     let mut words = command_without(&[]);
     words[0] = match program.file_stem() {
-        Some(name) if program.parent().is_some_and(|folder| folder.ends_with("examples")) => {
+        Some(name) if program.parent().is_some_and(|folder| folder.ends_with(Path::new("examples"))) => {
             format!("cargo run --release --example {} --", shell_word(&from_os(name)))
         }
         Some(_) | None => "cargo run --release --".to_owned(),

@@ -847,6 +847,7 @@ fn new_crate_writes_all_files_and_never_overwrites() {
         "{manifest}"
     );
     assert!(!manifest.contains("../rumormill"), "{manifest}");
+    assert!(workspace.read("two-faced/clippy.toml").contains("std::time::Instant::now"));
     for file in ["tool/Cargo.toml", "src/lib.rs", "src/main.rs", "tests/node.rs", "storm.json"] {
         let text = workspace.read(&format!("two-faced/{file}"));
         assert!(!text.contains("my-node") && !text.contains("my_node"), "{file}: {text}");

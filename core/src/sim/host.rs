@@ -204,6 +204,7 @@ impl<N: Node> Host<N> {
     }
 
     /// Stops the node and drops its timers. Keeps the disk and returns the inbox.
+    /// `surviving` is what its disk keeps, if that may differ from its present state.
     pub(crate) fn crash(&mut self, surviving: Option<N::Durable>) -> VecDeque<QueuedInput<N>> {
         if let NodeState::Up(node) = &self.state {
             self.state = NodeState::Down(surviving.unwrap_or_else(|| node.to_durable()));

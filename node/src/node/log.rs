@@ -122,6 +122,7 @@ impl fmt::Debug for NoteSink {
 /// A guard that a host keeps during a handler, so that lines of `log` and `tracing` become its notes. Without
 /// those features it is empty.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct NoteScope {
     #[cfg(any(feature = "log", feature = "tracing"))]
     _redirection: Option<Redirection>,
