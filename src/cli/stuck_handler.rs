@@ -61,7 +61,8 @@ fn report(stuck: &StuckHandler) -> u8 {
         screen.blank();
         screen.row(
             "note",
-            "a handler cannot be stopped, so the command ends here, and this run cannot be shrunk",
+            "a handler cannot be stopped, so the command ends here, and this run cannot be shrunk. It may be a \
+             smaller version of an earlier failure; those that were saved stay in failures/",
         );
         screen.add_rows(saved.as_ref().err().map(|failure| Row::warning(&failure.text)));
         screen.command("rerun", &rerun);

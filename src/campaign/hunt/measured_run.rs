@@ -157,7 +157,10 @@ fn measure_rust_nodes(
     }
 
     let (mut run, second) = measure_in_full();
-    if first.verdict != second.verdict || first.counters != second.counters {
+    if first.verdict != second.verdict
+        || first.problems != second.problems
+        || first.counters != second.counters
+    {
         run.diverged = Some(Box::new(scenario.clone()));
     }
     run

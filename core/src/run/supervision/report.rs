@@ -54,7 +54,9 @@ impl Symptom {
         );
         let outcome = match self {
             Symptom::CpuTime(limit) => format!("did not return within {limit:?} of CPU time. {advice}"),
-            Symptom::RealTime(limit) => format!("did not return within {limit:?}. {advice}"),
+            Symptom::RealTime(limit) => {
+                format!("did not return within {limit:?}. It may wait for a lock. {advice}")
+            }
             Symptom::Memory => format!("did not return, while the process grew by gigabytes. {advice}"),
             Symptom::StackOverflow => "overflowed its stack. Look for an endless recursion".to_owned(),
             Symptom::Abort => "aborted the process. It may have run out of stack or memory".to_owned(),

@@ -27,9 +27,28 @@ pub(super) struct Usage {
     /// The resident memory of the whole process.
     pub(super) memory_bytes: u64,
     pub(super) is_asleep: bool,
+    /// Whether it is asleep, and the reason may be output that nothing reads.
+    pub(super) may_wait_for_reader: bool,
     /// Whether the thread is in the signal handler of SIGABRT, and in that of SIGSEGV.
     pub(super) is_aborting: bool,
     pub(super) has_faulted: bool,
+}
+
+/// Returns whether a thread of this process is blocked in `write` or `writev`, if that is known. It may hold
+/// the lock of stdout, for which the others wait.
+fn is_any_thread_writing() -> Option<bool> {
+    let writes = match std::env::consts::ARCH {
+        "x86_64" => ["1", "20"],
+        "aarch64" => ["64", "66"],
+        _ => return None,
+    };
+    for thread in std::fs::read_dir("/proc/self/task").ok()? {
+        let call = std::fs::read_to_string(thread.ok()?.path().join("syscall")).ok()?;
+        if writes.contains(&call.split(' ').next()?) {
+            return Some(true);
+        }
+    }
+    Some(false)
 }
 
 impl NodeThread {
@@ -59,10 +78,12 @@ impl NodeThread {
         // A signal is blocked while its handler runs.
         let blocked_signals = field(32)?;
         let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
+        let is_asleep = fields[0] == "S";
         Some(Usage {
             cpu_time: Duration::from_millis((field(14)? + field(15)?) * TICK_MILLIS),
             memory_bytes: field(24)? * PAGE_BYTES,
-            is_asleep: fields[0] == "S",
+            is_asleep,
+            may_wait_for_reader: is_asleep && is_any_thread_writing() != Some(false),
             is_aborting: is_handling(SIGABRT),
             has_faulted: is_handling(SIGSEGV),
         })

@@ -20,7 +20,7 @@ pub(super) const LIMIT_VARIABLE: &str = "RUMORMILL_HANDLER_LIMIT";
 /// Maximum CPU time of one call of a handler.
 const DEFAULT_LIMIT: Duration = Duration::from_secs(5);
 
-/// The factor by which the limit is longer where only real time is known.
+/// The factor by which the limit is longer for real time: that of a wait, or all if no CPU time is known.
 const REAL_TIME_FACTOR: u32 = 12;
 
 /// The growth of memory during one call, in bytes, from which the limit is shorter, and by which factor.
@@ -37,6 +37,8 @@ const ABORT_POLLS: u32 = 6;
 pub(super) struct Delay {
     polls: u32,
     polls_asleep: u32,
+    /// Those of them at which no output was blocked.
+    polls_blocked: u32,
     first_usage: Option<Usage>,
 }
 
@@ -57,6 +59,7 @@ impl Delay {
         }
 
         self.polls_asleep += u32::from(usage.is_asleep);
+        self.polls_blocked += u32::from(usage.is_asleep && !usage.may_wait_for_reader);
         let first = self.first_usage.get_or_insert(usage);
         let cpu_time = usage.cpu_time.saturating_sub(first.cpu_time);
         let has_grown = usage.memory_bytes.saturating_sub(first.memory_bytes) >= MAX_GROWTH_BYTES;
@@ -64,6 +67,8 @@ impl Delay {
             Some(Symptom::CpuTime(limit))
         } else if has_grown && cpu_time >= limit / GROWTH_FACTOR {
             Some(Symptom::Memory)
+        } else if POLL_INTERVAL * self.polls_blocked >= limit * REAL_TIME_FACTOR {
+            Some(Symptom::RealTime(limit * REAL_TIME_FACTOR))
         } else {
             (POLL_INTERVAL * self.polls_asleep >= limit).then_some(Symptom::Waits)
         }
@@ -135,8 +140,21 @@ fn watch(limit: Duration, repeater: &Repeater) {
         }
 
         abort_polls += u32::from(aborts::is_pending());
-        if abort_polls >= ABORT_POLLS {
+        if abort_polls == ABORT_POLLS && aborts::is_pending() {
+            name_aborting_runs();
             aborts::release();
+        }
+    }
+}
+
+/// Prints the seed of each run that aborts outside a handler, as in an invariant or a `Drop`.
+fn name_aborting_runs() {
+    for run in lock(&RUNS).iter() {
+        if run.thread.measure().is_some_and(|usage| usage.is_aborting) {
+            report::write_to_stderr(&format!(
+                "note: this happened in the run of seed {}, outside the handlers\n",
+                run.seed
+            ));
         }
     }
 }
@@ -170,11 +188,25 @@ mod tests {
     }
 
     #[test]
-    fn a_call_that_sleeps_only_waits() {
+    fn a_call_that_sleeps_gets_a_warning() {
         assert_eq!(
             find_symptom(|_| Some(Usage { is_asleep: true, ..computing(0) })),
             Some((49, Symptom::Waits))
         );
+    }
+
+    #[test]
+    fn a_wait_of_a_minute_fails_unless_output_is_blocked() {
+        for (may_wait_for_reader, expected) in
+            [(false, Symptom::RealTime(Duration::from_secs(60))), (true, Symptom::Waits)]
+        {
+            let usage = Usage { is_asleep: true, may_wait_for_reader, ..computing(0) };
+            let mut delay = Delay::default();
+            for _ in 1..600 {
+                delay.count_poll(Some(usage), DEFAULT_LIMIT);
+            }
+            assert_eq!(delay.count_poll(Some(usage), DEFAULT_LIMIT), Some(expected));
+        }
     }
 
     #[test]
