@@ -71,7 +71,8 @@ const BUSY: &str = "busy";
 /// Argument for the instruction counts, which are not printed by default.
 const INSTRUCTIONS: &str = "instructions";
 /// Work whose instructions are counted. Each function returns its number of events.
-const COUNTED: [(&str, Work); 2] = [("W1 1000", rumours_of_a_thousand), ("test seed", one_test)];
+const COUNTED: [(&str, Work); 3] =
+    [("W1 1000", rumours_of_a_thousand), ("W2", values_on_a_tree), ("test seed", one_test)];
 
 /// Argument that makes every row tiny.
 const TINY: &str = "tiny";
@@ -335,6 +336,13 @@ fn acknowledged() -> Row {
     let mut bare_loop = |_| cpu(bare::acknowledged).1;
     assert_eq!(simulated(tree()).0, bare::acknowledged(), "both do the same work");
     least(50, |_| simulated(tree()), Some(&mut bare_loop))
+}
+
+/// Runs W2, and returns the number of deliveries.
+fn values_on_a_tree() -> u64 {
+    let mut sim = Sim::new(tree(), ());
+    counted(|| sim.run());
+    sim.counters().delivered
 }
 
 // ---- W3: the queue alone, in the hold model: pop the next event and push a new one, with a constant number of pending events
