@@ -206,7 +206,7 @@ fn format_transcript(
     max_lines: usize,
 ) -> String {
     let mut text = Vec::new();
-    protocol.run(scenario, None, Some(&mut new_transcript(&mut text, window)));
+    protocol.run(scenario, None, Some(&mut new_transcript(&mut text, window).with_names(&scenario.names)));
     let text = String::from_utf8(text).expect("a transcript is UTF-8");
     let lines: Vec<&str> = text.lines().collect();
     let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decisive_time));
