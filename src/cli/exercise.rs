@@ -82,9 +82,13 @@ pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> 
     }
     for skipped in exercises.iter().filter(|exercise| grades.iter().all(|(graded, _)| graded != *exercise)) {
         let text = match skipped {
-            Exercise::Gossip => "The first exercise: the program knows neither `broadcast` nor `read`.",
+            Exercise::Gossip => {
+                "The first exercise: the program knows neither `broadcast` nor `read`. \
+                 To check it anyway, pass `--only gossip`."
+            }
             Exercise::Probability => {
-                "The second exercise: the program knows neither `calc_fanout` nor `simulate_gossip`."
+                "The second exercise: the program knows neither `calc_fanout` nor `simulate_gossip`. \
+                 To check it anyway, pass `--only probability`."
             }
         };
         screen.row("skipped", text);

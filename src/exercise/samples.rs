@@ -9,6 +9,12 @@ use crate::failure::Failure;
 /// The fields that show that a response belongs to an exercise.
 const RESULT_FIELDS: [&str; 3] = ["messages", "min_fanout", "delivery_rate"];
 
+/// The type of a request that no exercise has.
+const UNKNOWN_TYPE: &str = "no_such_request";
+
+/// The types of all requests that this module sends.
+const REQUEST_TYPES: [&str; 5] = ["broadcast", "read", "calc_fanout", "simulate_gossip", UNKNOWN_TYPE];
+
 pub(super) fn list_samples(exercise: Exercise) -> [Trial; 2] {
     match exercise {
         Exercise::Gossip => [
@@ -32,7 +38,10 @@ pub(super) fn list_samples(exercise: Exercise) -> [Trial; 2] {
 enum Reaction {
     Silence,
     /// It broke the protocol in this way, for example by exiting.
-    Problem(String),
+    Problem {
+        kind: String,
+        error: Option<String>,
+    },
     Error {
         code: Value,
     },
@@ -41,9 +50,18 @@ enum Reaction {
     },
 }
 
+/// Returns the last line on stderr of a program that has ended, up to the first text that may come from the
+/// request: its type, an object or a number.
+fn find_error(attempt: &Attempt) -> Option<String> {
+    let line = attempt.failures.first()?.stderr.last()?;
+    let types = REQUEST_TYPES.iter().filter_map(|name| line.find(*name));
+    let end = types.chain(line.find(|c: char| c == '{' || c.is_ascii_digit())).min();
+    Some(line[..end.unwrap_or(line.len())].to_owned())
+}
+
 fn list_reactions(attempt: &Attempt) -> Vec<Reaction> {
     if let Some(first) = attempt.problems.first() {
-        return vec![Reaction::Problem(first.problem.kind.to_string())];
+        return vec![Reaction::Problem { kind: first.problem.kind.to_string(), error: find_error(attempt) }];
     }
     let to_reaction = |response: Option<&Value>| match response {
         None => Reaction::Silence,
@@ -57,7 +75,8 @@ fn list_reactions(attempt: &Attempt) -> Vec<Reaction> {
 
 /// Returns whether a program treats a request of the samples differently from one that no exercise has.
 ///
-/// A crash alone does not tell: it can come from a wrong handler, or from a missing one.
+/// A crash alone does not tell: it can come from a wrong handler, or from a missing one. So the errors are
+/// compared, too.
 pub(super) fn knows_requests(
     runs: &[(Trial, Attempt)],
     run: &dyn Fn(&Trial) -> Result<Attempt, Failure>,
@@ -72,7 +91,7 @@ pub(super) fn knows_requests(
         return Ok(false);
     }
 
-    let control = Trial::of_requests("an unknown request", 1, vec![json!({ "type": "no_such_request" })]);
+    let control = Trial::of_requests("an unknown request", 1, vec![json!({ "type": UNKNOWN_TYPE })]);
     let to_unknown = list_reactions(&run(&control)?);
     Ok(reactions.iter().any(|reaction| !to_unknown.contains(reaction)))
 }

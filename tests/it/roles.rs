@@ -3,11 +3,14 @@
 use rumormill::cluster::{Cluster, secs};
 use rumormill::node::{Call, Context, Durability, Invariants, Node, Role, Roles};
 use rumormill::run::{explicit, of, read};
+use rumormill::scenario::Scenario;
 use rumormill::shrink::{Reason, Shrinker, shrink};
 use rumormill::workload::Verdict;
 use rumormill::workload::broadcast::{Broadcast, Request, Response};
+use rumormill::workload::echo::{self, Echo};
 use rumormill::{NodeId, Value};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::support::run_text;
 
@@ -184,4 +187,105 @@ fn shrinking_removes_nodes_but_no_role() {
 
     let small = read(protocol, "x", &shrinker.smallest().to_concise_json()).unwrap();
     assert!((3..=4).contains(&small.members().present_count()));
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StrictConfig {
+    gateways: u32,
+    has_bug: bool,
+}
+
+/// A gateway syncs, answers, and sends a copy. The inner node may return the copy, which is then sent again.
+struct Echoer<const IS_GATEWAY: bool>(u64);
+
+type Echoers = Roles<Echoer<true>, Echoer<false>>;
+
+impl<const IS_GATEWAY: bool> Role for Echoer<IS_GATEWAY> {
+    const NAME: &'static str = if IS_GATEWAY { "gateway" } else { "inner" };
+    const HAS_CLIENTS: bool = IS_GATEWAY;
+    fn count(config: &StrictConfig) -> u32 {
+        config.gateways
+    }
+}
+
+impl<const IS_GATEWAY: bool> Node for Echoer<IS_GATEWAY> {
+    const DURABILITY: Durability = Durability::OnSync;
+    type Workload = Echo;
+    type Config = StrictConfig;
+    type Message = Message;
+    type Timer = ();
+    type Durable = u64;
+
+    fn start(_: &StrictConfig, count: u64, _: &mut Context<'_, Self>) -> Self {
+        Echoer(count)
+    }
+    fn on_request(
+        &mut self,
+        echo::Request::Echo { echo }: echo::Request,
+        call: Call,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        let inner = NodeId(ctx.config().gateways);
+        assert!(ctx.me() < inner, "only gateways get requests");
+        self.0 += 1;
+        ctx.sync(&self.0);
+        ctx.send(inner, Message::Copy { value: echo.clone() });
+        let echo = if ctx.rare_path("evict") && ctx.config().has_bug { Value::from(-1) } else { echo };
+        ctx.reply(call, echo::Response::EchoOk { echo });
+    }
+    fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
+        if IS_GATEWAY || ctx.rare_path("busy") {
+            ctx.send(from, message);
+        }
+    }
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+    fn durable(&self) -> &u64 {
+        &self.0
+    }
+}
+
+fn to_echo_scenario(settings: serde_json::Value) -> String {
+    let workload = json!({ "echo": { "rate": 10.0, "time_limit": "2s" } });
+    json!({ "name": "x", "nodes": 3, "protocol": { "echoers": settings }, "workload": workload, "network": { "latency": "0ms" } }).to_string()
+}
+
+#[test]
+fn roles_work_with_varied_settings_and_rare_paths() {
+    let protocol = of::<Echoers>();
+    let settings = json!({ "gateways": 2, "has_bug": { "@vary": [false, true] }, "@rare_paths": "random" });
+    let template = read(protocol, "x", &to_echo_scenario(settings)).unwrap();
+    let mut failure_count = 0;
+    for seed in 0..40 {
+        let scenario = Scenario { seed, ..template.clone() };
+        assert!(scenario.setup::<Echoers>().operations.iter().all(|operation| operation.node.0 < 2));
+
+        let summary = protocol.run(&scenario, None, None);
+        let repeated = run_text::<Echoers>(&explicit(protocol, &scenario).to_concise_json());
+        assert_eq!((repeated.verdict, repeated.digest), (summary.verdict, summary.digest));
+        failure_count += u32::from(summary.verdict == Verdict::Fail);
+    }
+    assert!((1..20).contains(&failure_count), "{failure_count}");
+}
+
+#[test]
+fn a_list_of_values_must_not_change_the_roles() {
+    for (values, expected) in [(json!([1, 2]), "number of nodes of a role"), (json!([]), "write a list")] {
+        let text = to_echo_scenario(json!({ "gateways": { "@vary": values }, "has_bug": false }));
+        let error = read(of::<Echoers>(), "x", &text).unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn a_forced_rare_path_does_not_keep_nodes_resending_forever() {
+    let text = to_echo_scenario(json!({ "gateways": 2, "has_bug": false, "@rare_paths": { "busy": 1 } }));
+    assert_eq!(run_text::<Echoers>(&text).verdict, Verdict::Pass);
+}
+
+#[test]
+fn clients_use_all_nodes_of_a_program() {
+    let mut scenario = read(of::<Tiers>(), "x", &to_scenario(4, "", "")).unwrap();
+    scenario.program = Some("node".into());
+    assert!(scenario.setup::<Tiers>().operations.iter().any(|operation| operation.node.0 >= 2));
 }

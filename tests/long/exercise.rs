@@ -85,6 +85,26 @@ fn an_exercise_that_is_asked_for_is_not_skipped() {
     assert_says(&output, 1, &["FAIL no response · fanout probability · sample 1"]);
 }
 
+#[test]
+fn a_handler_that_raises_is_told_from_a_missing_one() {
+    let program = r#"
+import json, sys
+handlers = {name: lambda: math.e for name in sys.argv[1:]}
+handlers["init"] = lambda: {"type": "init_ok"}
+for line in sys.stdin:
+    message = json.loads(line)
+    body = handlers[message["body"]["type"]]()
+    body["in_reply_to"] = message["body"]["msg_id"]
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+"#;
+    for (handlers, words) in
+        [("calc_fanout simulate_gossip", "NameError"), ("", "skipped The second exercise")]
+    {
+        let Some(output) = judge_program(program, handlers) else { return };
+        assert_says(&output, 1, &[words]);
+    }
+}
+
 /// The solutions of docs/measurements/exercises.md.
 #[test]
 fn solutions_written_from_the_texts_get_their_verdicts() {

@@ -16,7 +16,7 @@ pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     ExplicitRecorder::new(protocol, scenario).run_and_finish(protocol, scenario)
 }
 
-/// Like [`explicit`], but makes no run only to learn the rare paths. They may then stay random.
+/// Like [`explicit`], but random rare paths stay random, because the caller's run may reach other paths.
 pub(super) fn explicit_schedule(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let recorder = ExplicitRecorder { draws_rare_paths: false, ..ExplicitRecorder::new(protocol, scenario) };
     recorder.run_and_finish(protocol, scenario)
@@ -104,7 +104,9 @@ impl ExplicitRecorder {
             groups: groups::with_explicit_nodes(scenario),
             ..scenario.clone()
         };
-        scenario.protocol.fix_variation(scenario.seed, summary.map(rare_path_uses));
+        scenario
+            .protocol
+            .fix_variation(scenario.seed, summary.filter(|_| self.draws_rare_paths).map(rare_path_uses));
         ExplicitScenario { scenario, run_indices, record: self.record }
     }
 }

@@ -13,6 +13,7 @@ use crate::base::ratio::Chance;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
+use crate::scenario::roles::RoleMembers;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Digest, Observer};
 use crate::workload::problem_kind::ProblemKind;
@@ -96,11 +97,16 @@ impl PastFaults {
         let is_lossy = losses.any(|loss| loss != Chance::NEVER) || network.has_send_limits();
         let wiped_count = self.members.iter().filter(|node| self.is_wiped(*node)).count();
         let node_count = self.members.present_count() as usize;
-        let is_half_wiped =
-            |role: &Vec<NodeId>| 2 * role.iter().filter(|node| self.is_wiped(**node)).count() >= role.len();
         self.faults.iter().any(is_permanent)
-            || scenario.members_by_role().iter().any(is_half_wiped)
             || (node_count > 1 && (is_lossy || 2 * wiped_count >= node_count))
+    }
+
+    /// Returns whether a role that may need a majority has lost half of its disks.
+    fn has_wiped_quorum(&self, roles: &RoleMembers) -> bool {
+        roles
+            .with_quorum
+            .iter()
+            .any(|role| 2 * role.iter().filter(|node| self.is_wiped(**node)).count() >= role.len())
     }
 
     fn is_wiped(&self, node: NodeId) -> bool {
@@ -118,6 +124,8 @@ impl PastFaults {
 #[derive(Debug, Default)]
 pub struct Recovery {
     problems: Vec<(Problem, Option<Evidence>)>,
+    /// Why the judge could not decide whether the responses of the check are right.
+    undecided: Option<Problem>,
     /// Whether the run had faults, and the cluster has recovered from them.
     has_succeeded: bool,
     /// Says what the check could not confirm, although that is no failure.
@@ -131,6 +139,11 @@ impl Recovery {
     /// Returns whether the check has found a problem.
     pub fn has_failed(&self) -> bool {
         !self.problems.is_empty()
+    }
+
+    /// Returns whether the check keeps its run from passing.
+    pub(super) fn prevents_pass(&self) -> bool {
+        self.has_failed() || self.undecided.is_some()
     }
 
     /// Returns the problems that the check has found.
@@ -160,9 +173,17 @@ impl Recovery {
         self.list_findings(summary);
     }
 
-    /// Adds the problems of the check and its row to a summary, and leaves the verdict to the caller.
+    /// Adds the problems of the check and its row to a summary, and leaves it to the caller to fail the run.
+    /// A pass becomes unknown if the check is undecided.
     pub fn list_findings(&self, summary: &mut Summary) {
         if !self.has_failed() {
+            if let Some(problem) = &self.undecided
+                && summary.verdict == Verdict::Pass
+            {
+                summary.verdict = Verdict::Unknown;
+                summary.problems.push(problem.clone());
+                summary.set_evidence(problem.clone(), Evidence::at(summary.ended, Vec::new()));
+            }
             let row = (Remark::Recovered.id(), "the cluster served again after the faults".to_owned());
             summary.rows.extend(self.has_succeeded.then_some(row));
             return;
@@ -196,11 +217,22 @@ pub fn check_recovery<W: Workload>(
     past: &PastFaults,
     cluster: &mut dyn EndedCluster<W::Request, W::Response>,
 ) -> Recovery {
+    check_recovery_of_roles::<W>(scenario, &RoleMembers::default(), config, past, cluster)
+}
+
+/// Like [`check_recovery`], for nodes that may have roles.
+pub(super) fn check_recovery_of_roles<W: Workload>(
+    scenario: &Scenario,
+    roles: &RoleMembers,
+    config: &W::Config,
+    past: &PastFaults,
+    cluster: &mut dyn EndedCluster<W::Request, W::Response>,
+) -> Recovery {
     if !past.needs_check(scenario) {
         return Recovery::default();
     }
     let Some(plan) = W::recovery_plan(config, &cluster.history()) else { return Recovery::default() };
-    check_cluster(scenario, past, &mut TypedCluster::<W> { config, plan, cluster })
+    check_cluster(scenario, roles, past, &mut TypedCluster::<W> { config, plan, cluster })
 }
 
 /// Returns false for a cluster that has failed its final requests, or did not serve even before its faults.
@@ -216,21 +248,30 @@ fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> boo
     had_no_chance || history.iter().filter(shows_service).any(|entry| entry.has_result)
 }
 
-fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn CheckedCluster) -> Recovery {
+fn check_cluster(
+    scenario: &Scenario,
+    roles: &RoleMembers,
+    past: &PastFaults,
+    cluster: &mut dyn CheckedCluster,
+) -> Recovery {
     let shape = cluster.shape();
     if !is_checkable(shape, past, &cluster.list_outlines()) {
         return Recovery::default();
     }
 
-    let mut rounds = Rounds::new(scenario, past, cluster);
+    let mut rounds = Rounds::new(scenario, &roles.all, past, cluster);
     let setback = follow_plan(shape, past, scenario, &mut rounds).err();
     // Warnings are alike if the check has ended in the same way.
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
     let (mut recovery, mut warning) = (Recovery::default(), rounds.describe_silence());
     // The judges of workloads with a final request expect no write after it.
-    let mut problems = if shape.read_count == 0 { Vec::new() } else { cluster.judge_again(past) };
+    let judged = if shape.read_count == 0 { Ok(Vec::new()) } else { cluster.judge_again(past) };
+    recovery.undecided = judged.as_ref().err().cloned();
+    let mut problems = judged.unwrap_or_default();
     match setback {
-        Some(CheckError::Failed(problem, _)) if past.excuses_outage(scenario) => {
+        Some(CheckError::Failed(problem, _))
+            if past.excuses_outage(scenario) || past.has_wiped_quorum(roles) =>
+        {
             warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
         }
         Some(CheckError::Failed(mut problem, citation)) => {
@@ -243,6 +284,7 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
         Some(CheckError::Stopped) => {
             warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
         }
+        None if recovery.undecided.is_some() => {}
         None => recovery.has_succeeded = !past.faults.is_empty() && !past.survivors().is_empty(),
     }
     recovery.warning = warning.map(|text| (text, kind));

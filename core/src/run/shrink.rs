@@ -9,6 +9,9 @@
 
 use std::ops::ControlFlow;
 
+use rumormill_node::internal::RoleLayout;
+
+use super::Protocol;
 use crate::base::ratio::Chance;
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::Time;
@@ -52,6 +55,8 @@ pub struct Shrinker {
     smallest: Scenario,
     /// What the run of `smallest` has shown.
     clues: Clues,
+    /// The roles of the protocol, if known. Each keeps a node.
+    roles: Option<RoleLayout>,
     pass: ShrinkPass,
     /// The size of the scenario when all its settings were last simplified. `None` in the first round.
     polished: Option<Size>,
@@ -108,10 +113,16 @@ impl Shrinker {
     /// # Panics
     /// Panics if the scenario leaves its operations or faults to be drawn from the seed.
     pub fn new(failing: Scenario) -> Shrinker {
-        Shrinker::with_clues(failing, Clues::default())
+        Shrinker::with_clues(failing, Clues::default(), None)
     }
 
-    fn with_clues(failing: Scenario, clues: Clues) -> Shrinker {
+    /// Like [`new`](Shrinker::new), but never proposes to remove the last node of a role.
+    pub(super) fn for_protocol(protocol: &dyn Protocol, failing: Scenario) -> Shrinker {
+        let roles = protocol.role_layout(&failing.protocol);
+        Shrinker::with_clues(failing, Clues::default(), roles)
+    }
+
+    fn with_clues(failing: Scenario, clues: Clues, roles: Option<RoleLayout>) -> Shrinker {
         assert!(
             failing.operations.is_some() && failing.nemesis.is_none(),
             "a scenario can only be shrunk with its operations and faults written out"
@@ -119,6 +130,7 @@ impl Shrinker {
         let mut shrinker = Shrinker {
             smallest: failing,
             clues,
+            roles,
             pass: ShrinkPass::Done,
             polished: None,
             has_progressed: false,
@@ -230,6 +242,7 @@ impl Shrinker {
     }
 
     fn propose_or_skip(&mut self, candidate: Option<Scenario>) {
+        let candidate = candidate.filter(|candidate| candidate.has_all_roles(self.roles.as_ref()));
         if candidate.is_none() {
             self.skip();
         }

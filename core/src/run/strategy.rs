@@ -206,7 +206,7 @@ impl StormTree {
         }
         match shrink_in_test(protocol, scenario.clone(), u64::MAX) {
             Some(shrunk) => StormSearch::ByJudge(Box::new(shrunk.scenario)),
-            None => StormSearch::ByProperty(Box::new(Shrinker::new(scenario.clone()))),
+            None => StormSearch::ByProperty(Box::new(Shrinker::for_protocol(protocol, scenario.clone()))),
         }
     }
 }
@@ -245,8 +245,10 @@ impl ValueTree for StormTree {
             StormSearch::NotStarted => false,
             // The shrunk storm fails the judge but satisfies the property. Shrink the original again, guided by the property.
             StormSearch::ByJudge(_) => {
-                self.search =
-                    StormSearch::ByProperty(Box::new(Shrinker::new(self.original.scenario().clone())));
+                self.search = StormSearch::ByProperty(Box::new(Shrinker::for_protocol(
+                    self.original.protocol,
+                    self.original.scenario().clone(),
+                )));
                 true
             }
             StormSearch::ByProperty(shrinker) if shrinker.candidate().is_none() => false,

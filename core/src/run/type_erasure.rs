@@ -8,7 +8,7 @@ use super::explicit;
 use std::ops::Range;
 
 use super::panics::{RunEnd, catch_node_panic};
-use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery, check_simulation};
+use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery_of_roles, check_simulation};
 use super::snapshot_cache::SnapshotCache;
 use super::summary::{list_nodes_without_clients, passes, summarize_excusing};
 use super::supervision::Supervision;
@@ -241,6 +241,7 @@ impl RunPlan {
         if summary.verdict == Verdict::Unknown && has_no_load() && N::invariants().can_fail() {
             summary.pass_by_invariants();
         }
+        summary.evidence_table.roles_with_quorum = scenario.members_by_role::<N>().with_quorum;
         summary.set_disk_counters(sim.disk_counters());
         record_rare_paths(&mut summary, sim.rare_paths());
         if let Some(problem) = &problem {
@@ -307,7 +308,10 @@ fn recover<N: Node<Workload: Workload>>(
         has_deviations,
         has_client_programs: false,
     };
-    check_simulation(sim, None, &|cluster| check_recovery::<N::Workload>(scenario, load, &past, cluster))
+    let roles = scenario.members_by_role::<N>();
+    check_simulation(sim, None, &|cluster| {
+        check_recovery_of_roles::<N::Workload>(scenario, &roles, load, &past, cluster)
+    })
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.
@@ -383,7 +387,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.collector(), &run_context);
         // Most runs pass. Then no further details are needed.
         if problem.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
-            if recover(&self.scenario, &self.load, &mut sim, !deviations.is_empty()).has_failed() {
+            if recover(&self.scenario, &self.load, &mut sim, !deviations.is_empty()).prevents_pass() {
                 return self.judge_in_full(deviations);
             }
             return Judgement { missed, ..Judgement::PASSES };
@@ -430,7 +434,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             && scenario.expect.bounds.is_empty()
             && passes::<N::Workload>(load, run.sim.history(), run.sim.collector(), &run_context)
         {
-            if !recover(scenario, load, &mut run.sim, !setup.deviations.is_empty()).has_failed() {
+            if !recover(scenario, load, &mut run.sim, !setup.deviations.is_empty()).prevents_pass() {
                 return Ok(None);
             }
             let setup = Setup { reseed: Some(reseed), ..setup.clone() };

@@ -45,7 +45,7 @@ pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'stat
 }
 
 /// Returns the candidates of the shrinker: without a path, with an earlier value of a setting, or with a path
-/// that is always taken. Such a path no longer depends on the times of requests, so these can shrink.
+/// of probability 1. Its first uses no longer depend on the times of requests, so these can shrink.
 pub(super) fn list_simpler(scenario: &Scenario) -> Vec<Scenario> {
     let paths = scenario.protocol.list_rare_paths();
     let mut candidates = Vec::from_iter(paths.keys().map(|name| with_chance(scenario, name, Chance::NEVER)));

@@ -1,6 +1,6 @@
 //! The roles of Rust nodes in a scenario. The protocol decides them, and a checked scenario has them in its
-//! `names`: gateway0, replica0, replica1 and so on. So the shrinker and the judges know the roles without
-//! knowing the protocol.
+//! `names`: gateway0, replica0, replica1 and so on. Other scenarios may have such names, too, so only the
+//! protocol tells whether there are roles.
 
 use rumormill_node::internal::{NodeLabels, RoleLayout};
 
@@ -10,12 +10,14 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::node::Node;
 
 /// Returns the roles of a protocol with these settings. `None` if it has none, or if the settings are
-/// invalid.
+/// invalid. Any seed will do, because all listed values of a setting give the same roles.
 pub(crate) fn layout_of<N: Node>(protocol: &Choice) -> Option<RoleLayout> {
     if const { N::LIST_ROLES.is_none() } {
         return None;
     }
-    RoleLayout::of::<N>(&Document::parse("the settings", &protocol.config.0).ok()?.root().read().ok()?)
+    RoleLayout::of::<N>(
+        &Document::parse("the settings", &protocol.to_drawn(0).config.0).ok()?.root().read().ok()?,
+    )
 }
 
 /// Returns each role with its nodes. Empty unless the names are those of two or more roles, each numbered
@@ -37,6 +39,24 @@ pub(crate) fn parse_roles(names: &[String]) -> Vec<(&str, NodeSet)> {
     roles.into_iter().map(|(role, nodes)| (role, NodeSet::from_nodes(nodes))).collect()
 }
 
+/// The members of each role, for the judges. The default is that of a cluster without roles.
+#[derive(Default)]
+pub(crate) struct RoleMembers {
+    pub(crate) all: Vec<Vec<NodeId>>,
+    /// The roles of which a correct cluster may need a majority: those without clients, or else all.
+    pub(crate) with_quorum: Vec<Vec<NodeId>>,
+}
+
+impl RoleMembers {
+    fn new(layout: &RoleLayout, scenario: &Scenario) -> RoleMembers {
+        let all = layout.split_members(&scenario.members());
+        let inner = layout.nodes_without_clients(scenario.nodes);
+        let mut with_quorum = all.clone();
+        with_quorum.retain(|role| inner.is_empty() || inner.contains(role[0]));
+        RoleMembers { all, with_quorum }
+    }
+}
+
 impl Scenario {
     /// Checks that each role has a node, and names the nodes after their roles.
     pub(super) fn assign_roles(&mut self, layout: &RoleLayout) -> Result<(), ScenarioError> {
@@ -47,18 +67,20 @@ impl Scenario {
         Ok(())
     }
 
-    /// Returns the members of each role. Empty if there are no roles, or if they are those of a system file,
-    /// which has its own rules.
-    pub(crate) fn members_by_role(&self) -> Vec<Vec<NodeId>> {
-        let roles = if self.system.is_none() { parse_roles(&self.names) } else { Vec::new() };
-        let present =
-            |nodes: &NodeSet| Vec::from_iter(nodes.iter().filter(|node| !self.absent.contains(*node)));
-        roles.iter().map(|(_, nodes)| present(nodes)).filter(|nodes| !nodes.is_empty()).collect()
+    /// Returns whether each role has a member.
+    pub(crate) fn has_all_roles(&self, layout: Option<&RoleLayout>) -> bool {
+        layout.is_none_or(|layout| layout.find_problem(&self.members()).is_none())
     }
 
-    /// Returns the nodes of those roles of `N` that clients never use.
+    /// Returns the members of each role of `N`.
+    pub(crate) fn members_by_role<N: Node>(&self) -> RoleMembers {
+        layout_of::<N>(&self.protocol).map(|layout| RoleMembers::new(&layout, self)).unwrap_or_default()
+    }
+
+    /// Returns the nodes of those roles of `N` that clients never use. Clients use all nodes of a program.
     pub(crate) fn nodes_of_inner_roles<N: Node>(&self) -> NodeSet {
         layout_of::<N>(&self.protocol)
+            .filter(|_| self.program.is_none())
             .map(|layout| layout.nodes_without_clients(self.nodes))
             .unwrap_or_default()
     }

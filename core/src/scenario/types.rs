@@ -2,6 +2,10 @@
 //!
 //! These parts are checked once, when the file is read. Every error has a position in the file. Later code relies on the result.
 
+use std::cell::OnceCell;
+
+use rumormill_node::internal::RoleLayout;
+
 use super::document::{Document, Item, Raw, ScenarioError, nearest};
 use super::expect::{Bound, Bounds, ParseBoundError};
 use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario, variation};
@@ -15,7 +19,7 @@ use crate::workload::load::Load;
 use crate::workload::{Verdict, Workload, has_sized_values, has_unused_size};
 
 /// Reads the settings of a protocol, and returns them with all defaults written out.
-pub(super) type SettingsReader = fn(&Item) -> Result<Raw, ScenarioError>;
+pub(super) type SettingsReader<'a> = &'a dyn Fn(&Item) -> Result<Raw, ScenarioError>;
 
 /// Decodes a request from its type and its JSON body, and serializes it again.
 type RequestRoundTrip = fn(&str, &str) -> Result<String, DecodeError>;
@@ -38,8 +42,14 @@ impl Scenario {
         &self,
         document: &Document,
     ) -> Result<Scenario, ScenarioError> {
-        let mut scenario = self.with_protocol_defaults(document, fill_defaults::<N::Config>)?;
-        if let Some(layout) = super::roles::layout_of::<N>(&scenario.protocol) {
+        let roles = OnceCell::new();
+        let read = |settings: &Item| -> Result<Raw, ScenarioError> {
+            let config = settings.read::<N::Config>()?;
+            require_same_roles(&roles, RoleLayout::of::<N>(&config))?;
+            Ok(Raw::of_config(&config))
+        };
+        let mut scenario = self.with_protocol_defaults(document, &read)?;
+        if let Some(layout) = roles.into_inner() {
             scenario.assign_roles(&layout).map_err(|error| document.locate_error(error))?;
         }
         scenario.workload.config = self.read_workload::<N::Workload>(document)?;
@@ -85,7 +95,7 @@ impl Scenario {
     fn with_protocol_defaults(
         &self,
         document: &Document,
-        read_settings: SettingsReader,
+        read_settings: SettingsReader<'_>,
     ) -> Result<Scenario, ScenarioError> {
         let name = &self.protocol.name;
         let settings = document.root().find("protocol").and_then(|protocol| protocol.child(name));
@@ -222,8 +232,15 @@ impl Scenario {
     }
 }
 
-fn fill_defaults<T: Data>(settings: &Item) -> Result<Raw, ScenarioError> {
-    Ok(Raw::of_config(&settings.read::<T>()?))
+/// Keeps the roles of the first combination of settings, and rejects a later one with other roles.
+fn require_same_roles(first: &OnceCell<RoleLayout>, layout: Option<RoleLayout>) -> Result<(), ScenarioError> {
+    let Some(layout) = layout else { return Ok(()) };
+    if *first.get_or_init(|| layout.clone()) == layout {
+        return Ok(());
+    }
+    let text = "the values of `@vary` change the number of nodes of a role; write one value for that setting, \
+                and use a separate scenario for each other value";
+    Err(ScenarioError::at("", text))
 }
 
 fn round_trip<Q: Data>(tag: &str, body: &str) -> Result<String, DecodeError> {

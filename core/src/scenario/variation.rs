@@ -46,7 +46,7 @@ impl VariedSetting {
 /// Checks the settings of a protocol in every combination, and returns them as a checked scenario has them.
 ///
 /// Defaults are written out only if no setting varies, because they may depend on it.
-pub(super) fn read_settings(written: &Item, read: SettingsReader) -> Result<Raw, ScenarioError> {
+pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<Raw, ScenarioError> {
     let mut settings = written.clone();
     let rare_paths = settings.take_field(RARE_PATHS);
     if let Some(item) = &rare_paths {
@@ -131,6 +131,10 @@ fn list_values(object: &Item) -> &[Item] {
 fn draw_value<'a>(object: &'a Item, path: &str, seed: u64) -> &'a Item {
     object.child(DRAWN).unwrap_or_else(|| {
         let values = list_values(object);
+        // The roles are looked up before the settings are checked.
+        if values.is_empty() {
+            return object;
+        }
         &values[Key::new(seed, "vary").with(stable_hash(path)).stream().below(values.len() as u64) as usize]
     })
 }

@@ -54,8 +54,11 @@ impl<M: Model> Workload for Linearizable<M> {
         let requests = history.iter().rev().map(|entry| entry.request.clone()).chain(draw_sample::<M>(0));
         let mut seen = IndexSet::default();
         let reads = requests.filter(|request| M::is_read(request) && seen.insert(hash_of(request)));
-        let mut plan =
-            RecoveryPlan { reads: reads.take(MAX_RECOVERY_READS).collect(), ..RecoveryPlan::default() };
+        let mut plan = RecoveryPlan {
+            reads: reads.take(MAX_RECOVERY_READS).collect(),
+            needs_verdict: true,
+            ..RecoveryPlan::default()
+        };
 
         let is_update = |request: &M::Request| !M::is_read(request);
         if let Some(entry) = history.iter().find(|entry| is_update(&entry.request)) {

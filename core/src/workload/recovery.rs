@@ -16,6 +16,8 @@ pub struct RecoveryPlan<Q, A> {
     pub(crate) read_back: Option<Q>,
     /// Only for a judge that accepts stale reads. The reads are repeated for as long as this finds a write that they lack.
     pub(crate) find_lost_write: Option<LossFinder<Q, A>>,
+    /// Whether the run has no verdict if the judge gives up on the history with these requests.
+    pub(crate) needs_verdict: bool,
 }
 
 /// Returns a problem if no final read of the history shows a write that was acknowledged before.
@@ -23,7 +25,13 @@ pub(crate) type LossFinder<Q, A> = fn(&[Entry<Q, A>]) -> Option<(Problem, Citati
 
 impl<Q, A> Default for RecoveryPlan<Q, A> {
     fn default() -> RecoveryPlan<Q, A> {
-        RecoveryPlan { reads: Vec::new(), write: None, read_back: None, find_lost_write: None }
+        RecoveryPlan {
+            reads: Vec::new(),
+            write: None,
+            read_back: None,
+            find_lost_write: None,
+            needs_verdict: false,
+        }
     }
 }
 

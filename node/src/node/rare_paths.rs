@@ -14,10 +14,14 @@ use crate::base::time::Time;
 
 /// The probabilities of which a seed draws one for each path. Half are 0, because one path can hide the bug
 /// of another. None is 1, so that a node that retries makes progress.
-const DRAWN_CHANCES: [f64; 6] = [0.0, 0.0, 0.0, 0.03, 0.25, 0.75];
+const DRAWN_CHANCES: [f64; 6] = [0.0, 0.0, 0.0, 0.03, 0.25, MAX_LASTING_CHANCE];
 
-/// Maximum number of questions about one path in one handler that can get a yes. It ends loops that retry.
-const MAX_QUESTIONS_OF_A_HANDLER: u64 = 1_000;
+/// Maximum probability of a path that has been taken [`MAX_FORCED_USES`] times. So every retry ends, whether
+/// it is a loop in a handler or an exchange of messages.
+const MAX_LASTING_CHANCE: f64 = 0.75;
+
+/// Maximum number of times in a run that a path is taken with a probability above [`MAX_LASTING_CHANCE`].
+const MAX_FORCED_USES: u64 = 20;
 
 /// The probabilities of the rare paths in a run.
 #[derive(Clone, Debug, PartialEq)]
@@ -88,7 +92,9 @@ impl RarePathSwitch {
         }
         path.question_count += 1;
         let key = Key::new(handler, "rare").with(path.name_hash).with(path.question_count);
-        let is_taken = path.question_count <= MAX_QUESTIONS_OF_A_HANDLER && key.stream().chance(path.chance);
+        let limit = Chance::new(MAX_LASTING_CHANCE)
+            .filter(|limit| path.taken_count >= MAX_FORCED_USES && *limit < path.chance);
+        let is_taken = key.stream().chance(limit.unwrap_or(path.chance));
         path.taken_count += u64::from(is_taken);
         is_taken
     }

@@ -151,6 +151,7 @@ fn a_node_that_could_answer_and_does_not_fails_the_run() {
     for (lie, more, expected) in [
         (IS_MUTE, String::new(), timeout),
         (IS_UNAVAILABLE, String::new(), "n1 answered its final `count` with error 11, not with a result"),
+        (IS_MUTE, forever(r#"{ "crash": ["n2"] }"#) + r#", "names": ["eu0", "eu1", "us0"]"#, timeout),
         (IS_MUTE, forever(r#"{ "crash": ["n2"] }"#), timeout),
         (IS_MUTE, forever(r#"{ "partition": [["n2"], ["rest"]] }"#), timeout),
     ] {

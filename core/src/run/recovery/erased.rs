@@ -82,7 +82,8 @@ pub(super) trait CheckedCluster {
     fn resolve(&self, citation: Citation) -> Evidence;
 
     /// Returns the problems that the judge finds in the history together with the requests of the check.
-    fn judge_again(&self, past: &PastFaults) -> Vec<(Problem, Option<Evidence>)>;
+    /// The error says why the judge gave up, if the plan needs a verdict.
+    fn judge_again(&self, past: &PastFaults) -> Result<Vec<(Problem, Option<Evidence>)>, Problem>;
 }
 
 pub(super) struct TypedCluster<'a, W: Workload> {
@@ -182,7 +183,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         resolve_citation::<W>(&self.cluster.history(), citation, self.now())
     }
 
-    fn judge_again(&self, past: &PastFaults) -> Vec<(Problem, Option<Evidence>)> {
+    fn judge_again(&self, past: &PastFaults) -> Result<Vec<(Problem, Option<Evidence>)>, Problem> {
         let context =
             RunContext { storm_end: past.storm_end, ended: self.now(), ..RunContext::new(&past.members) };
         let history = self.cluster.history();
@@ -190,13 +191,20 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         let summary =
             summarize::<W>(self.config, &history, &witness, &context, Counters::default(), Some(&[]));
 
+        if self.plan.needs_verdict
+            && summary.verdict == Verdict::Unknown
+            && let Some(problem) = summary.problems.first()
+        {
+            return Err(problem.clone());
+        }
+
         let mut problems = Vec::new();
         if summary.verdict == Verdict::Fail {
             for problem in &summary.problems {
                 problems.push((problem.clone(), summary.evidence_of(problem).cloned()));
             }
         }
-        problems
+        Ok(problems)
     }
 }
 

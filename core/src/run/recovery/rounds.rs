@@ -56,13 +56,14 @@ pub(super) struct Rounds<'a> {
 impl<'a> Rounds<'a> {
     pub(super) fn new(
         scenario: &Scenario,
+        roles: &[Vec<NodeId>],
         past: &PastFaults,
         cluster: &'a mut dyn CheckedCluster,
     ) -> Rounds<'a> {
         let history = cluster.list_outlines();
         let mut nodes = past.survivors();
         // A role that got no request in the run gets none now.
-        for role in scenario.members_by_role() {
+        for role in roles {
             if history.iter().all(|entry| role.binary_search(&entry.node).is_err()) {
                 nodes.retain(|node| role.binary_search(node).is_err());
             }

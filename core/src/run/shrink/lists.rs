@@ -82,7 +82,7 @@ impl List {
     }
 
     /// Returns the scenario without the entries at these ascending positions. Returns `None` if that removes
-    /// its last node, the last of a role, or the last that has clients.
+    /// its last node, or the last that has clients.
     pub(super) fn without(self, scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
         let mut smaller = scenario.clone();
         match self {
@@ -96,9 +96,7 @@ impl List {
                 }
                 let removed = NodeSet::from_nodes(positions.iter().map(|position| present[*position]));
                 smaller = without_nodes(scenario, &removed);
-                if smaller.members_by_role().len() < scenario.members_by_role().len()
-                    || nodes_without_clients(&smaller).len() == present.len() - positions.len()
-                {
+                if nodes_without_clients(&smaller).len() == present.len() - positions.len() {
                     return None;
                 }
                 // No node can be expected to pass in a split topology. A full mesh stays connected whichever nodes are removed.

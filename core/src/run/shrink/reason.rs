@@ -96,6 +96,9 @@ impl Reason {
     /// - Its topology is connected. This is checked only if the original fails even without faults, or if `candidate` has dead links.
     ///   In all other cases, a split topology already violates the first property.
     pub fn is_reproduced_by(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
+        if !candidate.has_all_roles(protocol.role_layout(&candidate.protocol).as_ref()) {
+            return false;
+        }
         let must_check_topology = self.keeps_connected() || dead_links(candidate).next().is_some();
         if self.is_connected && must_check_topology && !is_connected(candidate) {
             return false;

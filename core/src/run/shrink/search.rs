@@ -105,7 +105,9 @@ impl<'a> Search<'a> {
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
         let record = record.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
         let clues = Clues::from_run(summary, |index| positions.get(&index).copied()).with_record(record);
-        let mut shrinker = Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario));
+        let roles = self.protocol.role_layout(&scenario.protocol);
+        let mut shrinker =
+            Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
         self.start.into_iter().for_each(|position| shrinker.move_to(position));
         let lost = lost_after_wipes(summary);
         let original = Subject { scenario, lost_after_wipes: lost.as_deref() };

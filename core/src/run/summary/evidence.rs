@@ -35,6 +35,8 @@ pub struct EvidenceTable {
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
     /// The rare paths about which the nodes have asked.
     pub(in crate::run) rare_paths: Vec<RarePathUse>,
+    /// The members of each role of which a node may need a majority to answer its final request.
+    pub(in crate::run) roles_with_quorum: Vec<Vec<NodeId>>,
 }
 
 impl Summary {

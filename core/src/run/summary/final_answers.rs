@@ -12,7 +12,7 @@ use crate::node::ErrorCode;
 use crate::run::shrink::dead_links;
 use crate::run::warnings::{WarningKind, WarningTopic};
 use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::fault::FaultKind;
 use crate::sim::network::Override;
 use crate::workload::fault_period::CutLinks as _;
 use crate::workload::problem_kind::ProblemKind;
@@ -122,7 +122,7 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
         return Vec::new();
     }
     summary.stats.final_answers.is_judged = true;
-    let faults = PermanentFaults::new(scenario, &summary.faults);
+    let faults = PermanentFaults::new(scenario, summary);
     if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
         summary.verdict = Verdict::Unknown;
         let text = "all nodes are down or paused forever, so none was asked for its final state";
@@ -212,7 +212,7 @@ pub fn describes_state(code: ErrorCode) -> bool {
 /// The faults that are still in effect when the final requests are sent.
 struct PermanentFaults {
     members: Members,
-    members_by_role: Vec<Vec<NodeId>>,
+    roles_with_quorum: Vec<Vec<NodeId>>,
     /// Nodes that are down, paused or busy.
     impaired: IndexSet<NodeId>,
     /// Whether a link delivers nothing, for each fault or setting that can cause this.
@@ -220,14 +220,14 @@ struct PermanentFaults {
 }
 
 impl PermanentFaults {
-    fn new(scenario: &Scenario, faults: &[Fault]) -> PermanentFaults {
+    fn new(scenario: &Scenario, summary: &Summary) -> PermanentFaults {
         let mut permanent = PermanentFaults {
             members: scenario.members(),
-            members_by_role: scenario.members_by_role(),
+            roles_with_quorum: summary.evidence_table.roles_with_quorum.clone(),
             impaired: IndexSet::default(),
             cuts: Vec::new(),
         };
-        for fault in faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER)) {
+        for fault in summary.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER)) {
             if !matches!(fault.fault, FaultKind::Join(_)) {
                 permanent.impaired.extend(fault.hosts().into_iter().flat_map(NodeSet::iter));
             }
@@ -246,7 +246,7 @@ impl PermanentFaults {
     }
 
     /// Returns whether the node is impaired, or has no majority: itself and the healthy nodes to which it has links in both directions.
-    /// It may need a majority of any role, too.
+    /// It may need a majority of a role, too.
     fn excuses(&self, node: NodeId) -> bool {
         if self.impaired.is_empty() && self.cuts.is_empty() {
             return false;
@@ -257,7 +257,7 @@ impl PermanentFaults {
         let lacks_majority =
             |role: &Vec<NodeId>| 2 * role.iter().copied().filter(is_reachable).count() <= role.len();
         self.impaired.contains(&node)
-            || self.members_by_role.iter().any(lacks_majority)
+            || self.roles_with_quorum.iter().any(lacks_majority)
             || 2 * reachable_count <= self.members.present_count() as usize
     }
 }

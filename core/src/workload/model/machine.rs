@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::hash::Hasher;
 
 use super::Model;
-use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 use crate::node::wire::Payload;
@@ -22,6 +22,8 @@ pub(super) struct ModelEntry<'a> {
     pub(super) node: NodeId,
     pub(super) request: &'a dyn Payload,
     pub(super) response: Option<&'a dyn Payload>,
+    /// The hash of the request and the response. JSON alone does not tell `None` from `Some(None)`.
+    pub(super) hash: u64,
     /// Why the operation certainly had no effect.
     pub(super) failure: Option<&'a Reason>,
     pub(super) is_read: bool,
@@ -32,10 +34,12 @@ pub(super) struct ModelEntry<'a> {
 
 impl<'a> ModelEntry<'a> {
     pub(super) fn new<M: Model>(entry: &'a Entry<M::Request, M::Response>) -> ModelEntry<'a> {
+        let response = if let Outcome::Ok(response) = &entry.outcome { Some(response) } else { None };
         ModelEntry {
             node: entry.node,
             request: &entry.request,
-            response: if let Outcome::Ok(response) = &entry.outcome { Some(response) } else { None },
+            response: response.map(|response| response as &dyn Payload),
+            hash: hash_of(&(&entry.request, response)),
             failure: if let Outcome::Fail(reason) = &entry.outcome { Some(reason) } else { None },
             is_read: M::is_read(&entry.request),
             key: M::key(&entry.request),
@@ -147,10 +151,10 @@ impl<'a> ModelHistory<'a> {
         let mut first_equals = IndexMap::default();
         let mut ops = Vec::new();
         for (index, entry) in entries.iter().enumerate() {
-            let bodies = (entry.request.body(), entry.response.map(Payload::body));
+            let identity = (entry.hash, entry.request.body(), entry.response.map(Payload::body));
             ops.push(Op {
                 action: Action {
-                    entry: *first_equals.entry(bodies).or_insert(index),
+                    entry: *first_equals.entry(identity).or_insert(index),
                     is_read: entry.is_read,
                 },
                 invoked: entry.invoked.index,

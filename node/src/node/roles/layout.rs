@@ -10,10 +10,10 @@ use crate::node::Node;
 pub(crate) type ListRoles<C> = fn(&C) -> RoleLayout;
 
 /// The roles of a protocol, in the order of their ids.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoleLayout(pub(super) Vec<RoleIds>);
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct RoleIds {
     name: &'static str,
     has_clients: bool,
@@ -51,6 +51,14 @@ impl RoleLayout {
         NodeSet::from_nodes(
             self.0.iter().filter(|role| !role.has_clients).flat_map(|role| role.nodes(id_count)),
         )
+    }
+
+    /// Returns the members of each role that has any, in ascending order.
+    pub fn split_members(&self, members: &Members) -> Vec<Vec<NodeId>> {
+        let list = |role: &RoleIds| {
+            Vec::from_iter(role.nodes(members.id_count()).filter(|node| members.contains(*node)))
+        };
+        self.0.iter().map(list).filter(|nodes| !nodes.is_empty()).collect()
     }
 
     /// Says why these members cannot have these roles, if so.
