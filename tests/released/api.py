@@ -428,6 +428,9 @@ class Uses:
             return self.use_unnamed_value(element, scope, outermost, f"(*{place}.{step}().next().unwrap())")
         item = self.library.item(named.get("id"))
         impls = [self.library.item(number) for number in opened(item)[1].get("impls", [])] if item else []
+        # What a generic type derives depends on its arguments.
+        if any("generic" in argument.get("type", {}) for argument in plain(named.get("args"))):
+            impls = []
         traits = [trait for trait in DERIVED if any(implements(one, trait.split("::")[-1]) for one in impls if one)]
         body = f"fn has(_: &(impl {' + '.join(['Sized', *traits])})) {{}} has(&{place});"
         self.function("values of types without a path", scope, [f"&mut {outermost}"], None, body)
@@ -514,7 +517,8 @@ class Uses:
                 inputs = [f"{'self' if name == 'self' else '_'}: {self.library.type(of)}" for name, of in inputs]
                 output = output and self.library.type(output)
                 head = f"fn {child['name']}{joined(parameters, '<{}>')}({joined(inputs)}){joined([output], ' -> {}')}"
-                items.append(f"{head}{joined(conditions, ' where {}')} {{ loop {{}} }}")
+                body = "()" if output == "impl serde::ser::Serialize" else "loop {}"
+                items.append(f"{head}{joined(conditions, ' where {}')} {{ {body} }}")
         for kind, bound in map(opened, opened(trait)[1]["bounds"]):
             required = kind == "trait_bound" and self.library.path(bound["trait"])
             required = required and required.replace("DeserializeOwned", "Deserialize<'de>")

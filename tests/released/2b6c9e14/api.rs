@@ -97,13 +97,13 @@ const _: () = {
         fn on_answer(self: &mut Self, _: u64, _: Result<rumormill::service::Answer, rumormill::node::Rejection>, _: &mut rumormill::node::Context<'_, Self>) { loop {} }
         fn durable(self: &Self) -> &<Self as rumormill::node::Node>::Durable { loop {} }
         fn to_durable(self: &Self) -> <Self as rumormill::node::Node>::Durable { loop {} }
-        fn inspect_state(self: &Self) -> impl serde::ser::Serialize { loop {} }
+        fn inspect_state(self: &Self) -> impl serde::ser::Serialize { () }
         fn snapshot(self: &Self) -> Option<Self> { loop {} }
         fn invariants() -> rumormill::node::Invariants<Self> { loop {} }
         fn is_tick(_: &<Self as rumormill::node::Node>::Timer) -> bool { loop {} }
     }
 };
-fn f77<N: rumormill::node::Node>(a0: &mut rumormill::node::Outbox<N>) { fn has(_: &(impl Sized + std::fmt::Debug)) {} has(&(*a0.syncs.iter_mut().next().unwrap())); }
+fn f77<N: rumormill::node::Node>(a0: &mut rumormill::node::Outbox<N>) { fn has(_: &(impl Sized)) {} has(&(*a0.syncs.iter_mut().next().unwrap())); }
 fn f78<N: rumormill::node::Node>(a0: &mut rumormill::node::Outbox<N>) { let _: &mut <N as rumormill::node::Node>::Durable = &mut (*a0.syncs.iter_mut().next().unwrap()).state; }
 fn f79<N: rumormill::node::Node>(a0: &mut rumormill::node::Outbox<N>) { let _: &mut Option<<N as rumormill::node::Node>::Timer> = &mut (*a0.syncs.iter_mut().next().unwrap()).timer; }
 fn f80<N: rumormill::node::Node>(a0: &mut rumormill::node::Outbox<N>) { fn has(_: &(impl Sized + Clone + std::fmt::Debug)) {} has(&a0.notes); }
