@@ -157,7 +157,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn begin_fault(&mut self, index: usize) {
         let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
-            self.record_rare(TraceEvent::FaultBegins(index, &fault), &stable_hash(&fault.fault));
+            let hash = if self.digest.is_skipped { 0 } else { stable_hash(&fault.fault) };
+            self.record_rare(TraceEvent::FaultBegins(index, &fault), &hash);
         }
         self.surroundings().begin(index, &fault);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
@@ -206,6 +207,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     fn for_each_affected_host(&mut self, fault_index: usize, action: &dyn Fn(&mut Self, NodeId, &FaultKind)) {
+        if self.faults.all[fault_index].hosts().is_none() {
+            return;
+        }
         let fault = self.faults.all[fault_index].clone();
         for id in fault.hosts_among(&self.env.members) {
             action(self, id, &fault.fault);

@@ -127,16 +127,19 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
         return;
     }
     // Successive reads of a node share most blocks, so pointer equality skips the blocks already scanned.
-    let mut last_blocks: Vec<Vec<&[Value]>> = Vec::new();
+    let mut last_blocks: Vec<Vec<(&[Value], HistoryIndex)>> = Vec::new();
     for read in reads {
         let previous = node_slot(&mut last_blocks, read.node);
         for (index, block) in read.values.blocks().enumerate() {
-            if previous.get(index).is_some_and(|scanned| std::ptr::eq(*scanned, block)) {
+            if previous.get(index).is_some_and(|(scanned, _)| std::ptr::eq(*scanned, block)) {
                 continue;
             }
+            // The last block is a copy. Comparing its start is cheaper than looking up each value again.
+            let earlier = previous.get(index).filter(|(_, completed)| *completed <= read.completed);
+            let new_values = earlier.and_then(|(scanned, _)| block.strip_prefix(*scanned)).unwrap_or(block);
             previous.truncate(index);
-            previous.push(block);
-            for value in block {
+            previous.push((block, read.completed));
+            for value in new_values {
                 if let Some(state) = values.get_mut(value) {
                     let first = state.first_reads.entry(read.node).or_insert(read);
                     if read.completed < first.completed {
