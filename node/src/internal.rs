@@ -6,19 +6,13 @@ use crate::node::kernel::ThreadStall;
 use crate::node::log::LogQueue;
 pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
-pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse};
+pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, with_rare_paths};
 pub use crate::node::roles::layout::RoleLayout;
-use crate::node::{ClusterState, Context, Node, Outbox, QueuedEffect, View};
+use crate::node::{ClusterState, Context, Node, QueuedEffect, View};
 
 /// Returns the queue to which a handler's notes go, if they are read.
 pub fn log_queue<N: Node>(ctx: &Context<'_, N>) -> Option<LogQueue> {
     ctx.outbox.notes.0.clone()
-}
-
-/// Returns an outbox whose handlers ask this switch about rare paths.
-pub fn with_rare_paths<N: Node>(mut outbox: Outbox<N>, switch: Option<RarePathSwitch>) -> Outbox<N> {
-    outbox.rare_paths.0 = switch;
-    outbox
 }
 
 /// Tells the simulator that a thread of the handler's node begins to stall.

@@ -142,9 +142,9 @@ fn first_sentence(text: &str) -> &str {
     text.split(". ").next().unwrap_or(text)
 }
 
+#[cfg(test)]
 // Elsewhere, the commands and options for programs are missing.
 #[cfg(unix)]
-#[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 

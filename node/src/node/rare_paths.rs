@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::HandlerEnv;
+use super::{HandlerEnv, Node, Outbox};
 use crate::base::hash::stable_hash;
 use crate::base::ratio::Chance;
 use crate::base::rng::Key;
@@ -133,4 +133,10 @@ impl fmt::Debug for SwitchSlot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SwitchSlot").finish_non_exhaustive()
     }
+}
+
+/// Returns an outbox whose handlers ask this switch about rare paths.
+pub fn with_rare_paths<N: Node>(mut outbox: Outbox<N>, switch: Option<RarePathSwitch>) -> Outbox<N> {
+    outbox.rare_paths.0 = switch;
+    outbox
 }

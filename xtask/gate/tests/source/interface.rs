@@ -30,7 +30,8 @@ struct Interface {
 /// Returns the types and traits of the library that a signature names.
 fn types_in(library: &Library, signature: &[Mention]) -> Vec<ItemId> {
     let mut ids = Vec::new();
-    for mention in signature {
+    // The lifetime `'_` is not a trait that was imported as `_`.
+    for mention in signature.iter().filter(|mention| mention.path != ["_"]) {
         ids.extend(library.items_at(&mention.module, &mention.path));
     }
     ids.retain(|&id| ["struct", "enum", "trait", "type"].contains(&library.items[id].keyword));
