@@ -61,11 +61,22 @@ fn report(stuck: &StuckHandler) -> u8 {
         screen.blank();
         screen.row(
             "note",
-            "a handler cannot be stopped, so the command ends here, and this run cannot be shrunk. It may be a \
-             smaller version of an earlier failure; those that were saved stay in failures/",
+            "a handler cannot be stopped, so the command ends here, and this run cannot be shrunk",
         );
+        if ["hunt", "test", "shrink"].contains(&output.command_name.as_str()) {
+            screen.row(
+                "note",
+                "if it came up while another failure was being shrunk, that one is still in its file",
+            );
+        }
         screen.add_rows(saved.as_ref().err().map(|failure| Row::warning(&failure.text)));
         screen.command("rerun", &rerun);
+        if file.is_some() {
+            screen.row(
+                "more",
+                "add --log-net-recv --log-stderr to see the messages and notes before this call",
+            );
+        }
         screen.finish()
     };
     let text = if output.is_json {

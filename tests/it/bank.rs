@@ -37,7 +37,9 @@ fn a_stale_read_is_found_shrunk_and_drawn() {
     let path = hunt.stdout.split_whitespace().find(|word| word.ends_with(".small.json")).unwrap();
     let small: serde_json::Value = serde_json::from_str(&workspace.read(path)).unwrap();
     assert!(small["operations"].as_array().unwrap().len() <= 8, "{small}");
-    assert!(run(&workspace, &format!("replay {path}"), "").contains("state entries: 0 -> 1"));
+    let replay = run(&workspace, &format!("replay {path}"), "");
+    assert!(replay.contains("state entries: 0 -> 1"));
+    assert!(!replay.contains("state null") && !replay.contains("has null"), "{}", replay.stdout);
     run(&workspace, &format!("run {path} --html run.html"), "");
     assert!(workspace.read("run.html").contains("then Accounts(["));
 }

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use rumormill::id::ClientId;
+use rumormill::node::{Call, Context, Node};
 use rumormill::rng::{Key, Stream};
 use rumormill::run::{Summary, summarize};
 use rumormill::time::Time;
@@ -11,7 +12,7 @@ use rumormill::workload::{Entry, HistoryIndex, Outcome, Phase, Reason, RunContex
 use rumormill::{Members, NodeId, Value};
 use serde::{Deserialize, Serialize};
 
-use crate::support::few_or_many;
+use crate::support::{few_or_many, run_text};
 
 /// Two queues. With `HINTS`, the model declares its reads and its keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -204,4 +205,37 @@ fn a_model_that_panics_fails_the_run() {
     let outcome = Outcome::Ok(Response::Items { items: Vec::new() });
     let summary = judge::<true>(&vec![to_entry(Request::Pop { queue: 2 }, [0, 1], outcome)]);
     assert_eq!((summary.verdict, &*summary.problems[0].kind), (Verdict::Fail, "broken model"));
+}
+
+/// A node whose queues stay empty.
+struct Forgetful;
+
+impl Node for Forgetful {
+    type Workload = Linearizable<Queues<true>>;
+    type Config = ();
+    type Message = Request;
+    type Timer = ();
+    type Durable = ();
+
+    fn start((): &(), (): (), _: &mut Context<'_, Self>) -> Self {
+        Forgetful
+    }
+    fn on_request(&mut self, _: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        ctx.reply(call, Response::Items { items: Vec::new() });
+    }
+    fn on_message(&mut self, _: NodeId, _: Request, _: &mut Context<'_, Self>) {}
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+    fn durable(&self) -> &() {
+        &()
+    }
+}
+
+#[test]
+fn the_last_update_is_read_even_after_a_run_without_faults() {
+    let summary = run_text::<Forgetful>(
+        r#"{ "name": "x", "nodes": 1, "protocol": { "forgetful": {} }, "workload": { "queues": { "time_limit": "1s" } },
+             "operations": [{ "at": "0s", "node": "n0", "request": { "type": "Push", "queue": 0, "item": 1 } }] }"#,
+    );
+    assert_eq!(summary.verdict, Verdict::Fail);
+    assert_eq!(summary.problems[0].kind, "not linearizable");
 }

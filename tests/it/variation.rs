@@ -134,6 +134,8 @@ fn invalid_lists_are_rejected_before_any_run() {
         (json!({ "retries": { "@vary": [1], "@drawn": 2 } }), "not in the list"),
         (json!({ "retry": { "@vary": [1] } }), "unknown key `retry`"),
         (json!({ "retries": many, "cache": { "size": many } }), "list fewer values"),
+        (json!({ "retries": { "vary": [1] } }), "the key for a list of values is `@vary`"),
+        (json!({ "rare_paths": "random" }), "the key for rare paths is `@rare_paths`"),
         (json!({ "@rare_paths": true }), "write \"random\""),
         (json!({ "@rare_paths": { "evict": 2 } }), "@rare_paths.evict: "),
     ] {

@@ -1,5 +1,6 @@
 //! Takes the state that a node [offers](Node::inspect_state), in a form that does not depend on the node's type.
 
+use std::any::TypeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use serde_json::Value as Json;
@@ -8,16 +9,21 @@ use super::Node;
 
 /// The state of a node as JSON.
 #[derive(Clone, Debug)]
-pub struct InspectedState(pub(crate) Json);
+pub struct InspectedState {
+    pub(crate) json: Json,
+    /// The type of the node, or of its role.
+    pub(crate) role: TypeId,
+}
 
 impl InspectedState {
     /// Inspects a node. An error or a panic becomes the state, because looking at a run must not change it.
     pub(crate) fn of<N: Node>(node: &N) -> InspectedState {
-        InspectedState(match catch_unwind(AssertUnwindSafe(|| serde_json::to_value(node.inspect_state()))) {
+        let json = match catch_unwind(AssertUnwindSafe(|| serde_json::to_value(node.inspect_state()))) {
             Ok(Ok(state)) => state,
             Ok(Err(error)) => Json::from(format!("inspect_state is not JSON: {error}")),
             Err(_) => Json::from("inspect_state has panicked"),
-        })
+        };
+        InspectedState { json, role: node.as_any_role().type_id() }
     }
 }
 

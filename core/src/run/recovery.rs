@@ -228,10 +228,10 @@ pub(super) fn check_recovery_of_roles<W: Workload>(
     past: &PastFaults,
     cluster: &mut dyn EndedCluster<W::Request, W::Response>,
 ) -> Recovery {
-    if !past.needs_check(scenario) {
+    let Some(plan) = W::recovery_plan(config, &cluster.history()) else { return Recovery::default() };
+    if !plan.needs_verdict && !past.needs_check(scenario) {
         return Recovery::default();
     }
-    let Some(plan) = W::recovery_plan(config, &cluster.history()) else { return Recovery::default() };
     check_cluster(scenario, roles, past, &mut TypedCluster::<W> { config, plan, cluster })
 }
 

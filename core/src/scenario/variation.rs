@@ -61,7 +61,7 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
     }
 
     if lists.is_empty() {
-        let filled = read(&settings)?;
+        let filled = read(&settings).map_err(|error| with_hint(error, &mut settings))?;
         let Some(item) = rare_paths else { return Ok(filled) };
         let mut filled = parse(&filled);
         filled.put_field(RARE_PATHS, &item.json());
@@ -84,6 +84,16 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
         read(&combination)?;
     }
     Ok(Raw(written.json()))
+}
+
+/// Names the key with `@` that invalid settings may have meant.
+fn with_hint(mut error: ScenarioError, settings: &mut Item) -> ScenarioError {
+    if settings.keys().iter().any(|key| super::document::nearest(key, &[RARE_PATHS]).is_some()) {
+        error.text += &format!("; the key for rare paths is `{RARE_PATHS}`");
+    } else if !settings.find_objects_with(&VARY[1..]).is_empty() {
+        error.text += &format!("; the key for a list of values is `{VARY}`");
+    }
+    error
 }
 
 fn read_values(object: &Item) -> Result<Vec<Item>, ScenarioError> {

@@ -2,6 +2,7 @@
 //!
 //! This module knows only their JSON.
 
+use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
@@ -25,6 +26,7 @@ const MAX_DIFFERENCES: usize = 12;
 pub struct LastStates {
     /// A state outlives a crash here, so that the restart shows what was lost.
     states: BTreeMap<NodeId, Json>,
+    roles: BTreeMap<NodeId, TypeId>,
     down: BTreeSet<NodeId>,
 }
 
@@ -46,18 +48,23 @@ impl LastStates {
     }
 
     /// Replaces the state of a node, and returns one line for each change.
-    pub(crate) fn update(&mut self, node: NodeId, InspectedState(state): &InspectedState) -> Vec<String> {
+    pub(crate) fn update(&mut self, node: NodeId, inspected: &InspectedState) -> Vec<String> {
+        let state = &inspected.json;
+        self.roles.insert(node, inspected.role);
         self.down.remove(&node);
         let lines = match self.states.get(&node) {
             Some(old) if old == state => return Vec::new(),
             Some(old) => list(&find_differences(old, state), &Difference::describe_change),
+            // Its role offers no state.
+            None if state.is_null() => return Vec::new(),
             None => vec![show(Some(state))],
         };
         self.states.insert(node, state.clone());
         lines
     }
 
-    /// Compares the node at which a run fails, or else the first one, with the node that differs most from it. Nodes that are down do not count.
+    /// Compares the node at which a run fails, or else the first one, with the node of its role that differs
+    /// most from it. Nodes that are down do not count.
     ///
     /// Returns `None` if all states are equal.
     pub fn compare(&self, offender: Option<NodeId>) -> Option<StateComparison> {
@@ -65,7 +72,8 @@ impl LastStates {
         let (node, state) =
             running().find(|(node, _)| Some(**node) == offender).or_else(|| running().next())?;
 
-        let others = running().rev().filter(|(_, other)| *other != state);
+        let others =
+            running().rev().filter(|(peer, other)| self.roles[peer] == self.roles[node] && *other != state);
         let compared = others.map(|(peer, other)| (peer, find_differences(state, other)));
         let (peer, differences) = compared
             .max_by_key(|(_, differences)| differences.iter().map(Difference::size).sum::<usize>())?;

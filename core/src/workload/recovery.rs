@@ -16,7 +16,8 @@ pub struct RecoveryPlan<Q, A> {
     pub(crate) read_back: Option<Q>,
     /// Only for a judge that accepts stale reads. The reads are repeated for as long as this finds a write that they lack.
     pub(crate) find_lost_write: Option<LossFinder<Q, A>>,
-    /// Whether the run has no verdict if the judge gives up on the history with these requests.
+    /// Whether the verdict rests on these requests. They are then sent after a run without faults, too, and the
+    /// run has no verdict if the judge gives up on them.
     pub(crate) needs_verdict: bool,
 }
 

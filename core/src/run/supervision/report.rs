@@ -49,15 +49,19 @@ impl Symptom {
     }
 
     fn describe(self, call: HandlerCall, input: &str) -> String {
-        let advice = format!(
-            "Look for an endless loop. If the handler is only slow, raise the limit, as with {LIMIT_VARIABLE}=10m"
-        );
+        let advice = format!("If the handler is only slow, raise the limit, as with {LIMIT_VARIABLE}=10m");
         let outcome = match self {
-            Symptom::CpuTime(limit) => format!("did not return within {limit:?} of CPU time. {advice}"),
-            Symptom::RealTime(limit) => {
-                format!("did not return within {limit:?}. It may wait for a lock. {advice}")
+            Symptom::CpuTime(limit) => {
+                format!("did not return within {limit:?} of CPU time. Look for an endless loop. {advice}")
             }
-            Symptom::Memory => format!("did not return, while the process grew by gigabytes. {advice}"),
+            Symptom::RealTime(limit) => {
+                format!(
+                    "did not return within {limit:?}. Look for a deadlock, a sleep or an endless loop. {advice}"
+                )
+            }
+            Symptom::Memory => format!(
+                "did not return, while the process grew by gigabytes. Look for an endless loop. {advice}"
+            ),
             Symptom::StackOverflow => "overflowed its stack. Look for an endless recursion".to_owned(),
             Symptom::Abort => "aborted the process. It may have run out of stack or memory".to_owned(),
             Symptom::Waits => {

@@ -52,7 +52,7 @@ impl RecordedStates {
             return;
         }
         let state =
-            RecordedState { at, node, json: escape_invisible(&state.0.to_string()).into_owned(), changes };
+            RecordedState { at, node, json: escape_invisible(&state.json.to_string()).into_owned(), changes };
         if at > window_end && self.recent_bytes + state.bytes() > MAX_BYTES {
             self.cut_at = Some(at);
             return;
@@ -90,8 +90,10 @@ mod tests {
     fn large_states_are_kept_up_to_the_end_of_the_window() {
         let mut states = RecordedStates::default();
         for nanos in 0..6 {
-            let state =
-                InspectedState(serde_json::json!({ "count": nanos, "text": "x".repeat(MAX_BYTES / 3) }));
+            let state = InspectedState {
+                json: serde_json::json!({ "count": nanos, "text": "x".repeat(MAX_BYTES / 3) }),
+                role: std::any::TypeId::of::<()>(),
+            };
             states.push(Time::from_nanos(nanos), NodeId(0), &state, Time::from_nanos(3));
         }
         assert_eq!(states.to_list().iter().map(|state| state.at.as_nanos()).collect::<Vec<_>>(), [1, 2, 3]);
