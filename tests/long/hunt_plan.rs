@@ -176,15 +176,17 @@ fn an_interrupted_action_runs_again_on_the_same_node_and_a_restart_follows() {
 fn an_acknowledgement_without_a_sync_is_followed_by_a_power_loss() {
     for (name, bug, seed) in [("service", "no-sync", 1), ("raft", "follower-no-sync", 7)] {
         let Some(workspace) = planted(name) else { return };
-        let options = format!("--system {name}.toml --seed {seed} --start-date 2030-01-01 --budget 0s");
-        assert_eq!(hunt(&workspace, &options).code, 0);
-
-        let failure = &hunt(&workspace, &format!("{options} --env BUG={bug} --json")).json()["failures"][0];
-        assert_says(
-            &workspace.shell(failure["rerun"].as_str().unwrap()),
-            1,
-            &[failure["message"].as_str().unwrap()],
+        // Cargo sets this path. The loader's calls along it depend on the processor, and stalls count calls.
+        let run = |command: &str| workspace.shell(&format!("unset LD_LIBRARY_PATH; {command}"));
+        let hunt = format!(
+            "\"$RUMORMILL\" hunt --system {name}.toml --seed {seed} --start-date 2030-01-01 --budget 0s"
         );
+        assert_says(&run(&hunt), 0, &[]);
+
+        let broken = run(&format!("{hunt} --env BUG={bug} --json"));
+        assert_says(&broken, 1, &[]);
+        let failure = &broken.json()["failures"][0];
+        assert_says(&run(failure["rerun"].as_str().unwrap()), 1, &[failure["message"].as_str().unwrap()]);
     }
 }
 
