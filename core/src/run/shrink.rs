@@ -11,7 +11,6 @@ use std::ops::ControlFlow;
 
 use rumormill_node::internal::RoleLayout;
 
-use super::Protocol;
 use crate::base::ratio::Chance;
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::Time;
@@ -117,7 +116,8 @@ impl Shrinker {
     }
 
     /// Like [`new`](Shrinker::new), but never proposes to remove the last node of a role.
-    pub(super) fn for_protocol(protocol: &dyn Protocol, failing: Scenario) -> Shrinker {
+    #[cfg(any(test, feature = "proptest"))]
+    pub(super) fn for_protocol(protocol: &dyn super::Protocol, failing: Scenario) -> Shrinker {
         let roles = protocol.role_layout(&failing.protocol);
         Shrinker::with_clues(failing, Clues::default(), roles)
     }
