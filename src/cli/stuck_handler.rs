@@ -63,12 +63,6 @@ fn report(stuck: &StuckHandler) -> u8 {
             "note",
             "a handler cannot be stopped, so the command ends here, and this run cannot be shrunk",
         );
-        if ["hunt", "test", "shrink"].contains(&output.command_name.as_str()) {
-            screen.row(
-                "note",
-                "if it came up while another failure was being shrunk, that one is still in its file",
-            );
-        }
         screen.add_rows(saved.as_ref().err().map(|failure| Row::warning(&failure.text)));
         screen.command("rerun", &rerun);
         if file.is_some() {

@@ -237,5 +237,5 @@ fn the_last_update_is_read_even_after_a_run_without_faults() {
              "operations": [{ "at": "0s", "node": "n0", "request": { "type": "Push", "queue": 0, "item": 1 } }] }"#,
     );
     assert_eq!(summary.verdict, Verdict::Fail);
-    assert_eq!(summary.problems[0].kind, "not linearizable");
+    assert_eq!(summary.problems[0].kind, "no order");
 }
