@@ -85,6 +85,7 @@ pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_di
 pub use crate::watch::states::{LastStates, StateComparison};
 pub use crate::watch::trace_reader::comparison::is_annotation;
 use crate::watch::transcript::Transcript;
+pub use crate::workload::lin_kv::last_write::{RegisterWrite, can_be_last_value};
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;

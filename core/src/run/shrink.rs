@@ -23,6 +23,7 @@ mod clues;
 mod controls;
 mod cuts;
 mod episode;
+mod flows;
 mod landmarks;
 mod lists;
 mod plan;

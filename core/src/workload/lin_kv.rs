@@ -20,6 +20,7 @@ mod excerpt;
 mod figures;
 mod groups;
 mod keys;
+pub(crate) mod last_write;
 mod proof;
 mod register;
 

@@ -3,6 +3,7 @@
 //! Each proposed value is smaller than the current one by some measure, so the search terminates. The settle time and the client timeout are
 //! never shortened, because every scenario fails if they are short enough.
 
+use super::flows::list_shorter_flows;
 use super::lists::{targets_mut, without_references};
 use super::times::{
     MILLISECOND, UNITS_MS, edit_settings, end_of, instants, load_start, min_gap, round_all, round_down,
@@ -40,7 +41,7 @@ pub(super) enum Setting {
     FaultTargets(usize),
     /// The start time of the fault with this index.
     FaultStart(usize),
-    /// The time of the operation with this index.
+    /// The time of the operation with this index, and the tail of its flow of HTTP requests.
     Operation(usize),
     /// The fault with this index, removed together with a change that may keep the timing of the failure.
     FaultRemoval(usize),
@@ -193,6 +194,10 @@ impl Setting {
                 }
             }
             Setting::Operation(index) => {
+                let operation = scenario.operations.iter().flatten().nth(index);
+                for request in operation.into_iter().flat_map(|it| list_shorter_flows(&it.request)) {
+                    propose(&|copy| copy.operations.get_or_insert_default()[index].request = request.clone());
+                }
                 if scenario
                     .operations
                     .iter()

@@ -1,0 +1,28 @@
+//! Removes the tail of a flow: a request of the built-in HTTP client that lists further requests in `then`.
+//!
+//! Only a tail can go, because a request may use values from the responses before it.
+
+use serde_json::value::RawValue;
+
+use crate::base::hash::IndexMap;
+use crate::scenario::document::Raw;
+
+/// Returns the request without each of its tails, the shortest flow first.
+pub(super) fn list_shorter_flows(request: &Raw) -> Vec<Raw> {
+    let mut fields: IndexMap<String, &RawValue> = serde_json::from_str(&request.0).unwrap_or_default();
+    let Some(tail) = fields.shift_remove("then") else { return Vec::new() };
+    if !fields.contains_key("http") {
+        return Vec::new();
+    }
+
+    let tail: Vec<&RawValue> = serde_json::from_str(tail.get()).unwrap_or_default();
+    let first = serde_json::to_string(&fields).expect("the fields are JSON");
+    let shorten = |length: usize| {
+        if length == 0 {
+            return Raw(first.clone());
+        }
+        let kept = serde_json::to_string(&tail[..length]).expect("the requests are JSON");
+        Raw(format!("{},\"then\":{kept}}}", &first[..first.len() - 1]))
+    };
+    (0..tail.len()).map(shorten).collect()
+}
