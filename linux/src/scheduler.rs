@@ -51,6 +51,8 @@ use queues::{Action, Scheduler, ThreadId};
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) root_pid: i32,
+    /// Whether the first process is a shell of the simulator, which starts the user's commands.
+    pub(crate) is_root_launcher: bool,
     /// The processes that have not ended, the oldest first.
     pub(crate) processes: IndexMap<i32, Process>,
     pub(crate) ids: Ids,
@@ -74,6 +76,7 @@ impl Node {
         scheduler.add(Tracee::seize(root_pid)?, root_pid);
         Ok(Node {
             root_pid,
+            is_root_launcher: false,
             ids: Ids::new(root.incarnation, root_pid),
             processes: IndexMap::from_iter([(root_pid, root)]),
             scheduler,

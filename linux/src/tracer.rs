@@ -120,6 +120,13 @@ impl Tracer {
         self.files.host = host;
     }
 
+    /// Lets the programs that the node's first process starts begin with the default action for every signal, as that process does.
+    ///
+    /// A shell makes its background commands ignore SIGINT and SIGQUIT, and no portable script can undo that.
+    pub fn treat_root_as_launcher(&mut self) {
+        self.node.is_root_launcher = true;
+    }
+
     /// Pins all threads to this processor.
     pub fn pin_to(&self, processor: usize) {
         let mut set = CpuSet::new();
@@ -227,6 +234,11 @@ impl Tracer {
     pub fn expire_next(&mut self) -> bool {
         let due = self.first_deadline().filter(|due| *due <= self.now());
         due.map(|due| deadlines::expire(&mut self.node, due)).is_some()
+    }
+
+    /// Fires all timers that are due, but ends no wait.
+    pub fn fire_due_timers(&mut self) {
+        deadlines::fire_due_timers(&mut self.node);
     }
 
     /// Wakes the threads whose syncs have ended. Returns whether there were any.

@@ -12,6 +12,7 @@ mod one_client;
 mod roles;
 mod scenarios;
 mod small_failures;
+mod starts_and_pauses;
 mod stops;
 mod verdicts;
 

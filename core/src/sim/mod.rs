@@ -115,7 +115,7 @@ pub use self::{
 /// Version of the code that determines digests: the simulator, the protocols and workloads of this crate, and the hashing of events.
 ///
 /// Increase it when an unchanged scenario gets another digest. Versions 1 to 3 are the commits c4fe1c9, 4655519 and f3a9ab5.
-pub const ENGINE: u32 = 7;
+pub const ENGINE: u32 = 8;
 
 /// A simulated cluster in virtual time.
 pub struct Sim<'a, N: Node, W = ()> {

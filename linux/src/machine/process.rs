@@ -17,7 +17,8 @@ use super::python_random::{Generators, random_bytes};
 use super::timers::KernelTimers;
 use crate::ptrace::arguments::SyscallTimeout;
 use crate::ptrace::memory::{Memory, read_mappings};
-use crate::ptrace::tracee::{Injection, Tracee};
+use crate::ptrace::signals::{SignalAction, Signals};
+use crate::ptrace::tracee::{Injection, Tracee, is_at_entry};
 use crate::system::proc::read_proc;
 use crate::table::{ClockKind, Syscall, TimerCall};
 use crate::{FIRST_CLIENT_HOST, Incarnation, MachineOptions};
@@ -178,13 +179,34 @@ impl Process {
         self.init_program()
     }
 
+    /// Begins to inject calls into a process that has executed a program, and has not run any of it.
+    fn inject_after_exec(&self) -> io::Result<Injection> {
+        let tracee = Tracee(self.pid);
+        // The kernel reports an exec before that call returns.
+        if tracee.registers().is_some_and(|registers| is_at_entry(&registers)) {
+            tracee.resume_until_call(0);
+            tracee.wait();
+        }
+        Injection::begin(tracee, self.find_syscall_instruction()?)
+    }
+
+    /// Gives the default action to each signal that a process, which is stopped after exec, has inherited as ignored.
+    pub(crate) fn reset_signals_after_exec(&self) -> io::Result<()> {
+        let ignored = Signals::read(self.pid).list_explicitly_ignored();
+        if ignored.is_empty() {
+            return Ok(());
+        }
+
+        let mut injection = self.inject_after_exec()?;
+        let default = SignalAction { handler: libc::SIG_DFL as u64, ..SignalAction::default() };
+        let reset = |signal| injection.swap_action(&self.memory, signal, Some(default)).map(drop);
+        let result = ignored.into_iter().try_for_each(reset);
+        injection.finish().and(result)
+    }
+
     /// Changes the name of a process that is stopped after exec. Only the process itself may do that.
     pub(crate) fn rename_after_exec(&mut self, name: &[u8]) -> io::Result<()> {
-        let tracee = Tracee(self.pid);
-        tracee.resume_until_call(0);
-        tracee.wait();
-
-        let mut injection = Injection::begin(tracee, self.find_syscall_instruction()?)?;
+        let mut injection = self.inject_after_exec()?;
         let set_name = |address| Syscall::new(libc::SYS_prctl, &[libc::PR_SET_NAME as u64, address]);
         let result = injection.call_with_data(&self.memory, &[name, &[0]].concat(), set_name).map(drop);
         self.name = read_proc(&format!("{}/comm", self.pid)).trim_end().to_owned();

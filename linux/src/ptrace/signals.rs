@@ -63,6 +63,11 @@ impl Signals {
         self.blocked
     }
 
+    /// Returns the signals whose action is SIG_IGN.
+    pub(crate) fn list_explicitly_ignored(self) -> Vec<i32> {
+        (1..=64).filter(|signal| self.ignored & signal_bit(*signal) != 0).collect()
+    }
+
     /// Returns whether a signal has no effect, on request or by default.
     pub(crate) fn is_ignored(self, signal: i32) -> bool {
         self.without_effect() & signal_bit(signal) != 0

@@ -4,7 +4,7 @@ use super::Node;
 use super::attempts::begin_call;
 use super::caller::Caller;
 use super::queues::{Action, Thread, ThreadId, WaitKind, fail};
-use super::timerfds::expire_timerfd;
+use super::timerfds::{announce_cancellations, expire_timerfd};
 use crate::machine::timers::Expiry;
 use crate::ptrace::arguments::SyscallTimeout;
 use crate::ptrace::signals::{Recipient, queue_signal};
@@ -47,6 +47,10 @@ pub(crate) fn set_wall_offset(node: &mut Node, nanos: i64) {
         return;
     }
     node.processes.values_mut().for_each(|process| process.clock.set_wall_offset(nanos));
+    // At time 0, a process that has started gets the clocks of its node.
+    if node.scheduler.now > 0 {
+        node.timerfds.on_clock_step();
+    }
     let awaits_wall_time = |thread: &Thread| {
         let timeout = thread.pending.map(|pending| pending.call.timeout(&node.processes[&thread.pid].memory));
         matches!(timeout, Some(SyscallTimeout::At(ClockKind::Wall, _)))
@@ -60,7 +64,8 @@ pub(crate) fn set_wall_offset(node: &mut Node, nanos: i64) {
 pub(crate) fn first_deadline(node: &Node) -> Option<u64> {
     let wait = node.scheduler.first_deadline().map(|(deadline, _)| deadline);
     let timer = first_timer(node).map(|(deadline, ..)| deadline);
-    wait.into_iter().chain(timer).min()
+    let cancellation = node.timerfds.has_unannounced().then_some(node.scheduler.now);
+    wait.into_iter().chain(timer).chain(cancellation).min()
 }
 
 /// Returns the earliest timer of all processes as `(deadline, process index, pid, timer)`. The process index breaks ties.
@@ -74,10 +79,22 @@ fn first_timer(node: &Node) -> Option<(u64, u64, i32, KernelTimer)> {
 
 /// Fires the first timer or ends the first wait, if it has this deadline.
 pub(crate) fn expire(node: &mut Node, due: u64) {
+    if node.timerfds.has_unannounced() {
+        return announce_cancellations(node);
+    }
     match (first_timer(node), node.scheduler.first_deadline()) {
         (Some((deadline, _, pid, timer)), _) if deadline == due => fire_timer(node, pid, timer),
         (_, Some((deadline, id))) if deadline == due => time_out(node, id),
         _ => {}
+    }
+}
+
+/// Fires all timers that are due.
+pub(crate) fn fire_due_timers(node: &mut Node) {
+    while let Some((deadline, _, pid, timer)) = first_timer(node)
+        && deadline <= node.scheduler.now
+    {
+        fire_timer(node, pid, timer);
     }
 }
 

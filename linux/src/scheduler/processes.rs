@@ -91,8 +91,14 @@ pub(crate) fn handle_thread_call(caller: &mut Caller<'_>, request: ThreadCall) -
 
 /// Handles a process whose thread has executed a program. All other threads have ended, and this one has the id of the main thread.
 pub(crate) fn on_exec(node: &mut Node, id: ThreadId) {
+    let is_launcher = node.is_root_launcher;
     let process = node.process(id);
-    let (pid, result) = (process.pid, process.on_exec());
+    let pid = process.pid;
+    let mut result = process.on_exec();
+    // The first exec begins the node's first program, and children inherit the count.
+    if process.exec_count == 1 || (is_launcher && process.exec_count == 2) {
+        result = result.and_then(|()| process.reset_signals_after_exec());
+    }
     if process.is_go {
         node.notes.add_caveat(Caveat::InheritedVariables);
     }

@@ -6,13 +6,12 @@
 use std::time::Duration;
 
 use nix::libc;
-use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
 
 use super::Node;
 use super::caller::Caller;
 use super::deadlines::find_thread_for_injection;
-use super::queues::{Action, ThreadId};
-use crate::Gap;
+use super::queues::{Action, ThreadId, fail};
 use crate::system::proc::{find_field, list_ids, read_fdinfo, read_proc};
 use crate::table::{ClockKind, KernelTimer, Syscall, TimerCall, Timerfd, TimerfdCall, set_timer};
 
@@ -30,6 +29,50 @@ pub(super) struct Timerfds {
     tag_count: u64,
     /// For each armed timerfd, the process and the descriptor with which it was last seen.
     descriptors: IndexMap<Timerfd, (i32, i32)>,
+    /// The timerfds that a step of the wall clock cancels (TFD_TIMER_CANCEL_ON_SET).
+    cancellable: IndexSet<Timerfd>,
+    /// Those that a step has cancelled, until the program reads or sets them.
+    cancelled: IndexSet<Timerfd>,
+    /// Those of them that are not readable yet. A clock may step during a call, in which no other one can be injected.
+    unannounced: IndexSet<Timerfd>,
+}
+
+impl Timerfds {
+    pub(super) fn on_clock_step(&mut self) {
+        self.cancelled.extend(&self.cancellable);
+        self.unannounced.extend(&self.cancellable);
+    }
+
+    pub(super) fn has_unannounced(&self) -> bool {
+        !self.unannounced.is_empty()
+    }
+
+    /// Returns whether a timerfd has been cancelled since the program last learnt of that.
+    fn take_cancellation(&mut self, timerfd: Timerfd) -> bool {
+        self.unannounced.shift_remove(&timerfd);
+        self.cancelled.shift_remove(&timerfd)
+    }
+}
+
+/// Makes the timerfds readable that a step of the clock has cancelled.
+pub(super) fn announce_cancellations(node: &mut Node) {
+    for timerfd in std::mem::take(&mut node.timerfds.unannounced) {
+        expire_timerfd(node, timerfd, 1);
+    }
+    node.scheduler.retry_blocked();
+}
+
+/// Fails a read of a cancelled timerfd with ECANCELED. Returns `None` for any other file.
+pub(crate) fn report_cancellation(caller: &mut Caller<'_>, fd: i32) -> Option<Action> {
+    if caller.node.timerfds.cancelled.is_empty() {
+        return None;
+    }
+    let timerfd = read_timerfd(caller.pid, fd)?;
+    if !caller.node.timerfds.take_cancellation(timerfd) {
+        return None;
+    }
+    set_kernel_timer(caller.node, caller.id, fd, timerfd, Duration::ZERO);
+    Some(fail(libc::ECANCELED))
 }
 
 /// Returns the timerfd with this descriptor, or `None` for any other file. Its tag is 0 until it is first set.
@@ -76,7 +119,8 @@ fn emulate_timerfd_call(node: &mut Node, id: ThreadId, fd: i32, request: Timerfd
     let process = node.process(id);
     process.clock.charge_for_vdso_reads(&process.memory);
     let result = timers.emulate(&timer_call, &process.memory, &process.clock);
-    if timers.is_armed(timer) {
+    let is_armed = timers.is_armed(timer);
+    if is_armed {
         node.timerfds.descriptors.insert(timerfd, (pid, fd));
     } else {
         node.timerfds.descriptors.swap_remove(&timerfd);
@@ -85,11 +129,18 @@ fn emulate_timerfd_call(node: &mut Node, id: ThreadId, fd: i32, request: Timerfd
     if let TimerfdCall::Set { flags, .. } = request
         && result.is_ok()
     {
-        if flags & libc::TFD_TIMER_CANCEL_ON_SET != 0 {
-            node.notes.add_gap(Gap::Named("TFD_TIMER_CANCEL_ON_SET"));
-        }
         // This also discards the expirations that have not been read.
         set_kernel_timer(node, id, fd, timerfd, Duration::ZERO);
+
+        let was_cancelled = node.timerfds.take_cancellation(timerfd);
+        node.timerfds.cancellable.shift_remove(&timerfd);
+        if flags == KNOWN_FLAGS && timerfd.clock == ClockKind::Wall {
+            node.timerfds.cancellable.insert(timerfd);
+            // Linux arms the timer all the same (timerfd_create(2), "Notes").
+            if was_cancelled && is_armed {
+                return Some((-libc::ECANCELED).into());
+            }
+        }
     }
     Some(result.unwrap_or_else(|error| error))
 }
@@ -115,7 +166,11 @@ fn find_or_forget(node: &mut Node, timerfd: Timerfd) -> Option<(i32, i32)> {
     match found {
         Some(found) if timers.is_armed(timer) => _ = node.timerfds.descriptors.insert(timerfd, found),
         Some(_) => {}
-        None => timers.disarm(timer),
+        None => {
+            timers.disarm(timer);
+            node.timerfds.cancellable.shift_remove(&timerfd);
+            node.timerfds.take_cancellation(timerfd);
+        }
     }
     found
 }

@@ -10,8 +10,8 @@ use crate::files::{NodeFiles, abstract_sockets, has_emulated_content, unix_socke
 use crate::network::{SocketCaller, SocketOutcome, SocketTable};
 use crate::scheduler::Node;
 use crate::scheduler::caller::Caller;
-use crate::scheduler::long_calls;
 use crate::scheduler::queues::{Action, ThreadId, fail};
+use crate::scheduler::{long_calls, timerfds};
 use crate::table::{CopyKind, Direction, FileCopy, SocketCall, Syscall, Transfer};
 
 /// The sockets of a node, if they are simulated.
@@ -31,8 +31,11 @@ pub(super) fn transfer(
         Transfer { direction: Direction::Write, .. } => {
             files.write(caller, transfer).or_else(|| pass_to_network(caller, sockets, request))
         }
-        Transfer { direction: Direction::Read, .. } => pass_to_network(caller, sockets, request)
-            .or_else(|| if caller.is_retry { None } else { files.read_special_file(caller, transfer) }),
+        Transfer { direction: Direction::Read, .. } => {
+            timerfds::report_cancellation(caller, transfer.fd as i32)
+                .or_else(|| pass_to_network(caller, sockets, request))
+                .or_else(|| if caller.is_retry { None } else { files.read_special_file(caller, transfer) })
+        }
     };
     action.unwrap_or_else(|| caller.leave_to_kernel())
 }

@@ -14,10 +14,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use nix::sys::signal::SigSet;
 use procfs::process::{Process, all_processes};
 use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, kill_process, kill_process_group, wait};
 use rustix::{process, stdio};
-use signal_hook::consts::{SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP};
+use signal_hook::consts::{FORBIDDEN, SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP};
 use signal_hook::{flag, low_level};
 
 use super::SPAWN_ERROR_PREFIX;
@@ -55,6 +56,7 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
     for signal in [SIGTERM, SIGHUP, SIGINT, SIGTSTP, SIGCONT, SIGCHLD] {
         low_level::pipe::register(signal, waker.try_clone()?)?;
     }
+    stop_passing_on_signal_settings()?;
     process::set_child_subreaper(Some(process::getpid()))?;
     process::set_parent_process_death_signal(Some(Signal::TERM))?;
     // The runner may have exited before the parent-death signal was set.
@@ -88,6 +90,19 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
     }
     kill_all(node_pid);
     Ok(EXIT_NO_NODE)
+}
+
+/// Lets the node begin with the default action for every signal and an empty mask, however the runner was started.
+fn stop_passing_on_signal_settings() -> io::Result<()> {
+    // An exec keeps a signal ignored, but gives one that has a handler its default action.
+    let ignored = Process::myself().and_then(|process| process.status()).map_or(0, |status| status.sigign);
+    for signal in (1..=64).filter(|signal| ignored & (1 << (signal - 1)) != 0) {
+        if !FORBIDDEN.contains(&signal) {
+            // The C library refuses the signals that it keeps for itself.
+            _ = flag::register(signal, Arc::default());
+        }
+    }
+    Ok(SigSet::empty().thread_set_mask()?)
 }
 
 /// Stops this process with SIGSTOP, and execs the node's program after SIGCONT. Returns only on failure.

@@ -70,6 +70,10 @@ pub(crate) struct TracedProcess {
     has_waits_to_retry: bool,
     /// Whether something waits that is not the input of a step: a script in `pending_input`, or a reset.
     has_queued_input: bool,
+    /// Whether the next step only collects its input, because more of what has waited for the process may follow in the same instant.
+    is_collecting: bool,
+    /// Whether input has been collected since the program last ran.
+    has_backlog: bool,
     may_stall: bool,
     /// When its node has started it, in the time of the scenario.
     started_at: Time,
@@ -78,6 +82,7 @@ pub(crate) struct TracedProcess {
 }
 
 /// What a traced process has done with one input.
+#[derive(Default)]
 pub(crate) struct TracedOutput {
     pub(crate) lines: Vec<Vec<u8>>,
     /// What the program has sent through simulated sockets, with the receivers.
@@ -141,6 +146,10 @@ impl TracedProcess {
     ) -> Result<TracedOutput, ProcessFailure> {
         self.process.check_memory_of(|_| self.tracer.pids())?;
         self.input_count += u64::from(input != StepInput::Time);
+        if std::mem::take(&mut self.is_collecting) {
+            return Ok(self.collect(input));
+        }
+
         self.process.log_burst = Default::default();
         // The offset is never 0, because some event loops keep waiting if their deadline is exactly the current time.
         let clock_offset = (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP_NANOS;
@@ -148,16 +157,14 @@ impl TracedProcess {
         let timeout = &mut ProcessTimeout::start(self.step_timeout);
         self.tracer.set_wall_offset(clocks.wall_offset_nanos);
         self.tracer.advance_to(program_time);
+        if std::mem::take(&mut self.has_backlog) {
+            self.deliver_backlog(timeout)?;
+        }
         if self.tracer.wake_synced_threads() | std::mem::take(&mut self.has_waits_to_retry) {
             self.run_until_idle(timeout)?;
         }
         self.expire_deadlines(timeout)?;
-        match input {
-            StepInput::Time => {}
-            StepInput::Line(line) => self.pending_input.extend_from_slice(line),
-            StepInput::Script(script) => self.pending_input.extend_from_slice(script.as_bytes()),
-            StepInput::Packet(body) => self.tracer.receive_packet(body),
-        }
+        self.queue(input);
         let has_input = input != StepInput::Time || std::mem::take(&mut self.has_queued_input);
         let has_new_input = has_input && (self.write_pending_input()? | self.exchange_packets()?);
         if has_new_input {
@@ -183,6 +190,38 @@ impl TracedProcess {
         // The end of a stall is no sign of polling.
         self.wakeups_in_window = self.wakeups_in_window.saturating_sub(stalls.len() as u32);
         Ok(TracedOutput { lines, packets, wake_up, caveats, child_exits, stalls })
+    }
+
+    fn queue(&mut self, input: StepInput<'_>) {
+        match input {
+            StepInput::Time => {}
+            StepInput::Line(line) => self.pending_input.extend_from_slice(line),
+            StepInput::Script(script) => self.queue_script(script),
+            StepInput::Packet(body) => self.tracer.receive_packet(body),
+        }
+    }
+
+    /// Queues a script for a process that is a shell of the simulator.
+    fn queue_script(&mut self, script: &str) {
+        self.tracer.treat_root_as_launcher();
+        self.pending_input.extend_from_slice(script.as_bytes());
+    }
+
+    /// Queues an input without running the program, and asks for a step right after this instant.
+    fn collect(&mut self, input: StepInput<'_>) -> TracedOutput {
+        self.queue(input);
+        self.has_backlog = true;
+        TracedOutput { wake_up: Some(Span::from_nanos(1)), ..TracedOutput::default() }
+    }
+
+    /// Makes all collected input readable, and runs the program. As on Linux, a call that finds input does not time out, however late it is.
+    fn deliver_backlog(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
+        self.write_pending_input()?;
+        self.exchange_packets()?;
+        self.tracer.fire_due_timers();
+        self.wakeups_in_window = 0;
+        self.tracer.on_input();
+        self.run_until_idle(timeout)
     }
 
     /// Handles each timeout or timer that is due, and runs the program after each. Fails if the program wakes up too often.

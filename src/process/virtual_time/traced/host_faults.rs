@@ -3,6 +3,7 @@
 //! A fault is not looked at before it begins, so a reactive one acts like a planned one. Draws depend only on the
 //! seed, the host and the millisecond, so they stay the same when the shrinker removes other faults.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use rumormill_core::internal::{ChildKill, ClockStep, FaultTiming, Hosts, ProgramFault};
@@ -21,6 +22,7 @@ use crate::process::external_node::ExternalNode;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::nodes::{Excuse, ExitCause};
 use crate::sim::Setup;
+use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind};
 
 pub(crate) struct HostFaults {
@@ -30,6 +32,8 @@ pub(crate) struct HostFaults {
     disks: Option<Disks>,
     /// In the order in which the run lists them. The position of each is its id.
     periods: Vec<Period>,
+    /// The instants at which input arrives that a fault has kept waiting.
+    releases: BTreeSet<Time>,
     pub(super) excuses: Excuses,
     /// The step of the clock that the running process has been given to wait for its reads.
     pending_step: Option<usize>,
@@ -63,6 +67,12 @@ struct Period {
 
 fn is_of_tracer(fault: &FaultKind) -> bool {
     ProgramFault::find(fault).is_some() && !matches!(fault, FaultKind::Stop(_) | FaultKind::OneClient(_))
+}
+
+/// Returns whether all input that a fault keeps from programs reaches them at its end.
+fn keeps_input_waiting(fault: &FaultKind) -> bool {
+    use FaultKind::{Hold, OneClient, Pause, PauseClients, Suspend};
+    matches!(fault, Pause(_) | Suspend(_) | Hold { .. } | PauseClients(_) | OneClient(_))
 }
 
 impl Host {
@@ -103,17 +113,26 @@ impl HostFaults {
             storm_end: setup.storm_end,
             disks,
             periods: Vec::new(),
+            releases: BTreeSet::new(),
             excuses: Excuses::default(),
             pending_step: None,
         };
         setup.faults.iter().for_each(|fault| faults.add(fault));
+        for deviation in &setup.deviations {
+            if let Deviation::Pause(pause) = deviation {
+                faults.releases.insert((pause.at + pause.lasts).min(setup.storm_end));
+            }
+        }
         faults
     }
 
-    /// Adds a fault if the tracer carries it out.
+    /// Adds a fault, if it concerns the tracer.
     pub(super) fn add(&mut self, fault: &Fault) {
+        let (start, end) = fault.period(self.storm_end);
+        if keeps_input_waiting(&fault.fault) {
+            self.releases.insert(end);
+        }
         if is_of_tracer(&fault.fault) {
-            let (start, end) = fault.period(self.storm_end);
             self.periods.push(Period {
                 time: start..end,
                 fault: fault.fault.clone(),
@@ -166,6 +185,7 @@ impl HostFaults {
     /// Gives a process the faults for its next step. Of several faults of the disk or of look-ups, the first applies.
     pub(crate) fn begin_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) {
         self.excuses.expire(now);
+        process.is_collecting = self.releases.contains(&now);
         if self.periods.is_empty() {
             return;
         }

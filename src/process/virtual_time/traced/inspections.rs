@@ -65,7 +65,7 @@ impl TracedMachines {
             && let Some(shell) = self.processes.get_mut(&node).filter(|_| has_shell)
         {
             inspection.stage = Stage::WithServer;
-            shell.pending_input.extend_from_slice(inspection.to_script().as_bytes());
+            shell.queue_script(&inspection.to_script());
             shell.has_queued_input = true;
         }
     }

@@ -256,6 +256,8 @@ impl TracedProcess {
             loop_watch: Default::default(),
             has_waits_to_retry: false,
             has_queued_input: false,
+            is_collecting: false,
+            has_backlog: false,
             may_stall: false,
             started_at: Time::ZERO,
             keep_alive: None,
