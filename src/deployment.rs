@@ -32,7 +32,7 @@ mod values;
 pub(crate) use check::{Check, Demand};
 pub(crate) use file::{FILE_NAME, schema};
 pub(crate) use load::find_written_id;
-pub(crate) use values::{Pattern, Scalar};
+pub(crate) use values::{Pattern, Scalar, StopSignal};
 
 use file::SystemFile;
 use templates::{RequestTemplate, TextTemplate};
@@ -43,6 +43,9 @@ pub(crate) const REQUESTS: &str = "requests";
 
 /// The name of the action that upgrades nodes.
 pub(crate) const UPGRADE: &str = "upgrade";
+
+/// The time to settle, unless an option or the file sets it.
+pub(crate) const DEFAULT_SETTLE: Span = Span::from_secs(10);
 
 /// The name of the clients in a link of `[faults]`.
 const CLIENTS: &str = "clients";
@@ -59,6 +62,8 @@ pub(crate) struct Deployment {
     pub(crate) time_limit: Option<Span>,
     /// Time without faults and requests before final requests and checks. The default is "10s".
     pub(crate) settle: Option<Span>,
+    /// The longest wait for a server, a command or a recovery. The default is "600s".
+    patience: Option<Span>,
     /// Time that a packet takes. The default is "1ms".
     latency: Option<Span>,
     /// A power loss may take the writes that were acknowledged at most this long before it.
@@ -121,6 +126,8 @@ pub(crate) struct Role {
     pub(crate) restart: bool,
     /// Whether the server may exit, and stay down.
     pub(crate) may_exit: bool,
+    /// The signal with which stops and upgrades ask the server to exit. The default is "SIGTERM".
+    pub(crate) stop_signal: StopSignal,
     /// Whether random faults leave these nodes and their links alone.
     spared: bool,
 }
@@ -260,6 +267,10 @@ impl Deployment {
         self.time_limit.unwrap_or(Span::from_secs(20))
     }
 
+    pub(crate) fn patience(&self) -> Span {
+        self.patience.unwrap_or(Span::from_secs(600))
+    }
+
     /// Returns the time that a packet takes. Servers may answer each other forever, so between them time must pass.
     pub(crate) fn latency(&self) -> Span {
         self.latency.unwrap_or(Span::from_millis(1))
@@ -299,6 +310,11 @@ impl Deployment {
 
     pub(crate) fn role_of_action(&self, action: &Action) -> RoleId {
         self.find_role(action.on.as_deref())
+    }
+
+    /// Returns whether a check looks for the acknowledged writes by itself.
+    pub(crate) fn has_check_of_writes(&self) -> bool {
+        self.checks.values().any(|check| check.demand.is_about_writes())
     }
 
     pub(crate) fn has_clients_on_nodes(&self) -> bool {

@@ -29,7 +29,8 @@ pub use crate::run::fault_effects::{
 };
 pub use crate::run::neighbours::add_neighbours;
 pub use crate::run::recovery::{
-    EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, check_recovery, check_simulation,
+    EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, RecoveryLimit, check_recovery,
+    check_simulation,
 };
 pub use crate::run::role_names::{show_role_names, with_role_names};
 pub use crate::run::shrink::position::SearchPosition;

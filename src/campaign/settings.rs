@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
+use crate::deployment::DEFAULT_SETTLE;
 use crate::deployment::Deployment;
 use crate::registry::command;
 use crate::scenario::document::Document;
@@ -22,7 +23,6 @@ pub(crate) use document::COMMAND_LINE;
 /// Requests per second.
 const DEFAULT_RATE: f64 = 5.0;
 const DEFAULT_TIME_LIMIT: Span = Span::from_secs(60);
-const DEFAULT_SETTLE: Span = Span::from_secs(10);
 pub(crate) const DEFAULT_NODE_COUNT: u32 = 5;
 const DEFAULT_SERVER_COUNT: u32 = 3;
 

@@ -84,6 +84,16 @@ impl TryFrom<CheckKeys> for Check {
     }
 }
 
+impl Demand {
+    /// Returns whether the output is a listing, which rumormill compares with the history.
+    pub(crate) fn is_about_writes(&self) -> bool {
+        match self {
+            Demand::Nothing | Demand::Prints(_) => false,
+            Demand::OnceIn { .. } => true,
+        }
+    }
+}
+
 impl Check {
     pub(crate) fn command(&self) -> Option<&String> {
         match &self.source {

@@ -3,7 +3,7 @@
 use rumormill_core::internal::is_usable_name;
 
 use super::values::MAX_NODES;
-use super::{CLIENTS, Clients, Deployment, Role, UPGRADE};
+use super::{CLIENTS, Clients, Deployment, REQUESTS, Role, UPGRADE};
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::scenario::document::ScenarioError;
@@ -20,6 +20,8 @@ const MAX_NAME_CHARS: usize = 64;
 const MAX_ENTRIES: usize = 100;
 /// Maximum number of clients. Each is a process.
 const MAX_CLIENTS: u32 = 1_000;
+/// Maximum of `patience`: a day.
+const MAX_PATIENCE: Span = Span::from_secs(86_400);
 
 type Validation = Result<(), ScenarioError>;
 
@@ -37,12 +39,19 @@ impl Deployment {
         require(self.name.iter().all(is_name), "name", "write 1 to 64 printable characters, without /")?;
         for (path, span) in [
             ("time_limit", self.time_limit),
+            ("patience", self.patience),
             ("clients.timeout", self.clients.timeout),
             ("faults.interval", self.faults.interval),
         ] {
             require(span != Some(Span::ZERO), path, "write a longer duration than 0s")?;
         }
         require(matches!(self.processors, None | Some(1..=64)), "processors", "write a number from 1 to 64")?;
+        require(self.patience() <= MAX_PATIENCE, "patience", &format!("write at most {}", MAX_PATIENCE))?;
+        require(
+            self.grace.is_none() || self.workload() != REQUESTS || self.has_check_of_writes(),
+            "grace",
+            "only `once_in` and built-in workloads can forgive a lost write; add such a check, or remove the key",
+        )?;
         self.validate_sizes()?;
         self.validate_roles()?;
         self.validate_aliases()?;

@@ -68,7 +68,7 @@ const MAX_OUTPUT_HANDLING_TIME: Duration = Duration::from_millis(2);
 const MAX_SLEEP: Span = Span::from_millis(20);
 
 /// Observations of a run in real time, from which a judge makes its verdict.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Observed {
     /// Operations of the clients, with their outcomes.
     pub history: Vec<Entry<Body, Body>>,

@@ -18,13 +18,15 @@ use super::lock;
 use super::stderr::{Destination, StderrLog};
 use super::system::{ClientKind, Task};
 use super::violations::ViolationKind;
-use super::virtual_time::nodes::{CheckProgress, Machines, Nodes, Warnings};
+use super::virtual_time::nodes::{Machines, Nodes, Warnings};
+use super::virtual_time::patience::Patience;
 use super::virtual_time::run_state::RunState;
 use super::virtual_time::stepped_process::{ProcessFailure, StepInput};
 use super::virtual_time::traced::{TracedMachines, TracedProcess};
 use super::virtual_time::{StartError, UnsupportedProgram};
 use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::ratio::Chance;
 use crate::base::rng::Reseed;
 use crate::base::rounded::format_time;
 use crate::base::text::printable;
@@ -43,6 +45,7 @@ mod checks;
 mod client_processes;
 mod clients;
 mod demands;
+mod examination;
 mod exits;
 mod faults;
 mod host_shell;
@@ -53,8 +56,8 @@ mod once_in;
 mod one_client;
 mod outcomes;
 mod preparation;
-mod probes;
 mod readiness;
+mod recovery;
 mod responses;
 mod scripts;
 mod stops;
@@ -67,11 +70,12 @@ pub(super) use preparation::{Preparations, Preparer};
 use agenda::Agenda;
 use checks::Checks;
 use clients::Client;
+use examination::ProbeTarget;
+use exits::Exits;
 use host_shell::SPARE_HOST;
 use log_patterns::{ForbiddenLine, LogPatterns};
 use observed::{ArrivedPackets, Departure};
 use outcomes::Outcomes;
-use probes::ProbeTarget;
 use readiness::{RoleStage, Server, Stage};
 use scripts::Scripts;
 
@@ -118,8 +122,14 @@ pub(super) struct Servers {
     /// Draws the latency of the agenda's packets. It loses none.
     links: Network,
     requests_wait_until: Time,
-    /// The time by which the servers must have recovered from the faults.
-    recovery_deadline: Time,
+    patience: Patience,
+    /// The latest time at which a stop or an action has ended, or a server has got ready too late.
+    healed_at: Time,
+    /// The latest time at which something began to work for which the run has had to wait.
+    recovered_at: Time,
+    /// Whether deviations or a lossy network disturb the run.
+    has_unlisted_faults: bool,
+    exits: Exits,
     /// The time until which a final read is repeated.
     repeats_until: Time,
     /// The node for which the latest final request of the user was meant.
@@ -182,7 +192,6 @@ impl Servers {
         run.incidents.served_role =
             (deployment.roles.len() > 1).then(|| deployment.role_name(deployment.served_role()));
         let mut checks = Checks::default();
-        checks.waits_until = setup.storm_end + scenario.settle;
         let load_arguments = scenario.system.as_ref().and_then(|system| system.load_arguments);
         let listed_count = scenario.operations.as_ref().map_or(0, Vec::len) as u64;
         checks.is_load_shrunk = load_arguments.is_some_and(|[_, count]| listed_count < count);
@@ -214,7 +223,13 @@ impl Servers {
             arrived: ArrivedPackets::default(),
             links: new_links(setup, None),
             requests_wait_until: Time::ZERO,
-            recovery_deadline: setup.storm_end + scenario.settle + RECOVERY_TIME,
+            patience: Patience::of(deployment, scenario),
+            healed_at: Time::ZERO,
+            recovered_at: Time::ZERO,
+            has_unlisted_faults: !setup.deviations.is_empty()
+                || setup.network.loss != Chance::NEVER
+                || !setup.network.links.is_empty(),
+            exits: Exits::new(setup.members.id_count() as usize),
             repeats_until: Time::ZERO,
             final_node: None,
             outcomes: Outcomes::default(),
@@ -286,6 +301,7 @@ impl Servers {
     fn send_packets(&mut self, packets: Vec<(NodeId, Body)>, ctx: &mut NodeContext<'_>) {
         for (receiver, packet) in packets {
             self.run.record_packet(&packet, ctx);
+            self.exits.connect(ctx.me(), receiver);
             if self.run.boot_time.is_some() && receiver.index() < self.nodes.len() {
                 ctx.send(receiver, packet);
             } else {
@@ -400,9 +416,11 @@ impl Servers {
             (Event::WakeCheck, _) => self.step_check_host(StepInput::Time, ctx),
             (Event::Settled, _) => {
                 if !self.has_only_failed_without_faults() {
-                    self.repeats_until = self.recovery_deadline;
+                    // A client that owes a response has the same time as the servers, and its successor needs some, too.
+                    let extra = if self.deployment.clients.must_recover { RECOVERY_TIME } else { Span::ZERO };
+                    self.repeats_until = self.recovery_deadline() + extra;
                 }
-                self.await_restarted_servers(now);
+                self.await_end_of_faults(now);
             }
         }
         None
@@ -583,10 +601,6 @@ impl Nodes for Servers {
         self.untouched_faults.iter().filter_map(find).collect()
     }
 
-    fn advance_checks(&mut self, history: &[Entry<Body, Body>], now: Time) -> CheckProgress {
-        self.continue_checks(history, now)
-    }
-
     fn explain_clients(&mut self, history: &[Entry<Body, Body>], ended: Time) -> Warnings {
         let has_failed = |entry: &&Entry<Body, Body>| {
             // The problem of a probe has its own advice.
@@ -617,7 +631,7 @@ impl ClientHosts<ExternalNode> for Mutex<Servers> {
     fn begin_check(&self, now: Time) {
         let mut servers = lock(self);
         servers.repeats_until = Time::ZERO;
-        servers.await_restarted_servers(now);
+        servers.await_end_of_faults(now);
     }
 
     fn count_starts(&self, node: NodeId) -> u32 {

@@ -66,9 +66,7 @@ rumormill_core::identifiers! {
         StuckClient = "client did not recover",
         /// Requests of one type get no answer, but that may be what the system intends.
         Unanswered = "requests get no answer",
-        /// A check has failed beside a frozen client, and has passed without it.
-        UnsteadyCheck = "check failed once",
-        /// A check had no write to look for, or only a part of its listing.
+        /// A check had no write to look for, only a part of its listing, or a listing that still grew.
         UndecidedCheck = "check cannot decide",
         /// Threads of a server stay busy. They may wait for a timer, which cannot expire meanwhile.
         Spins = "threads spin",
@@ -149,7 +147,6 @@ impl ViolationKind {
             | Self::ServerStopped
             | Self::StuckClient
             | Self::Unanswered
-            | Self::UnsteadyCheck
             | Self::UndecidedCheck
             | Self::FatalSignal
             | Self::ForbiddenLine
@@ -196,7 +193,6 @@ pub(super) fn is_caused_by_node(problem: &Problem) -> bool {
                 | ViolationKind::NoSuccess
                 | ViolationKind::Spins
                 | ViolationKind::Unanswered
-                | ViolationKind::UnsteadyCheck
                 | ViolationKind::UndecidedCheck
         )
     )

@@ -36,11 +36,13 @@ use crate::workload::Problem;
 pub(super) mod checks;
 mod hung_requests;
 mod inspected_run;
+mod late_reads;
 mod lockstep;
 mod message_nodes;
 pub(super) mod node_clock;
 pub(super) mod nodes;
 #[cfg_attr(not(target_os = "linux"), path = "virtual_time/unpinned.rs")]
+pub(super) mod patience;
 mod processor;
 mod resolve;
 pub(super) mod run_state;

@@ -125,9 +125,9 @@ pub(super) fn count_by_name<'a, T>(
 
 /// Returns a line for each fault: its time, its kind, its nodes, and the number of messages that it dropped at cut links.
 pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
-    let Summary { faults, cut_by: drops_per_fault, storm_end, .. } = summary;
+    let Summary { faults, cut_by: drops_per_fault, .. } = summary;
     let describe = |(index, (fault, drop_count)): (usize, (&Fault, &u64))| {
-        let (begin, end) = fault.period(*storm_end);
+        let (begin, end) = find_real_period(fault, summary);
         let end = if end == Time::MAX { "the end".to_owned() } else { format_seconds(end) };
         let dropped = match fault.is_cut() {
             false => String::new(),
@@ -144,8 +144,18 @@ pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
     lines
 }
 
+/// Returns the start and the end of a fault. A stop lasts until its servers have exited.
+fn find_real_period(fault: &Fault, summary: &Summary) -> (Time, Time) {
+    let (begin, end) = fault.period(summary.storm_end);
+    if !matches!(fault.fault, FaultKind::Stop(_)) {
+        return (begin, end);
+    }
+    let exits = summary.programs.long_stops.iter().filter(|(at, _)| *at == begin);
+    (begin, exits.map(|(_, exit)| *exit).fold(end, Time::max))
+}
+
 /// Describes a fault with its period: "n0..n11 cut off from 5 s to 9 s".
-pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String {
+pub(super) fn describe_fault_in_words(fault: &Fault, summary: &Summary) -> String {
     let effect = match &fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => match groups.as_slice() {
             [Group::Nodes(nodes), Group::Rest] | [Group::Rest, Group::Nodes(nodes)] => {
@@ -173,7 +183,7 @@ pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String 
         | FaultKind::Hold { .. } => describe_fault(fault),
     };
     let format = |time: Time| format_span(time.since(Time::ZERO));
-    match fault.period(storm_end) {
+    match find_real_period(fault, summary) {
         (begin, Time::MAX) => format!("{effect} from {} on", format(begin)),
         (begin, _)
             if matches!(fault.fault, FaultKind::Action(_)) || FaultTiming::Once.is_of(&fault.fault) =>

@@ -13,6 +13,7 @@ use crate::support::few_or_many;
 mod clients;
 mod nodes;
 mod signals;
+mod slowness;
 
 /// Whether a behaviour is a defect.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -168,12 +169,8 @@ impl Cell {
             output = run(seed + 1)?;
         }
 
-        // A warning about something else, such as few results, would hide a false pass.
-        let has_warned = ["in the end, ", "work again", "works again on", "did not answer"]
-            .iter()
-            .any(|words| output.contains(words));
         let is_right = match output.code {
-            0 => !is_broken || (has_warned && !["dead", "hanging", "crashing"].contains(&self.behaviour)),
+            0 => !is_broken,
             1 | 2 => is_broken,
             _ => false,
         };

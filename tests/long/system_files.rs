@@ -9,6 +9,7 @@ mod faults;
 mod http;
 mod machines;
 mod one_client;
+mod patience;
 mod roles;
 mod scenarios;
 mod small_failures;
@@ -17,7 +18,7 @@ mod stops;
 mod verdicts;
 
 /// The settings of a short run.
-const SHORT: &str = "name = 'demo'\ntime_limit = '2s'\nsettle = '1s'\n";
+const SHORT: &str = "name = 'demo'\ntime_limit = '2s'\nsettle = '1s'\npatience = '60s'\n";
 
 /// The keys of a role that does nothing.
 const IDLE: &str = "run = 'sleep 1000'\nready = 'true'\n";

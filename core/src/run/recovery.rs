@@ -30,7 +30,7 @@ pub use held_events::HeldEvents;
 use rounds::{CheckError, LostWrites, Rounds};
 pub use simulated::check_simulation;
 
-/// Time that a cluster has to recover in addition to `settle`. Servers have as long to start.
+/// Time that a cluster has to recover in addition to `settle`, unless it has a [`RecoveryLimit`].
 pub const RECOVERY_TIME: Span = Span::from_secs(60);
 
 /// A cluster whose run has ended, and which takes further requests. A method returns `None` if the cluster cannot run on.
@@ -49,6 +49,11 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
 
     /// Lets virtual time pass. A cluster in real time cannot.
     fn run_until(&mut self, _end: Time) -> Option<()> {
+        None
+    }
+
+    /// Returns the digest of all events so far. A cluster in real time has none.
+    fn digest(&self) -> Option<Digest> {
         None
     }
 
@@ -77,6 +82,17 @@ pub struct PastFaults {
     pub has_deviations: bool,
     /// Whether client programs send the requests.
     pub has_client_programs: bool,
+    /// The limit of a system. Other clusters have [`RECOVERY_TIME`].
+    pub limit: Option<RecoveryLimit>,
+}
+
+/// The time by which a cluster must have recovered.
+#[derive(Clone, Debug)]
+pub struct RecoveryLimit {
+    /// The time from which a request that fails is not repeated.
+    pub deadline: Time,
+    /// A sentence that names the limit, and says how to raise it.
+    pub advice: String,
 }
 
 impl PastFaults {
@@ -99,6 +115,19 @@ impl PastFaults {
         let node_count = self.members.present_count() as usize;
         self.faults.iter().any(is_permanent)
             || (node_count > 1 && (is_lossy || 2 * wiped_count >= node_count))
+    }
+
+    fn find_deadline(&self, scenario: &Scenario) -> Time {
+        self.limit.as_ref().map_or(self.storm_end + scenario.settle + RECOVERY_TIME, |limit| limit.deadline)
+    }
+
+    fn describe_limit(&self, scenario: &Scenario) -> String {
+        if let Some(limit) = &self.limit {
+            return limit.advice.clone();
+        }
+        let settle = format_span(scenario.settle);
+        let more = format_span(RECOVERY_TIME);
+        format!("Nodes have {settle} and another {more} to recover; --settle extends that")
     }
 
     /// Returns whether a role that may need a majority has lost half of its disks.
@@ -124,6 +153,8 @@ impl PastFaults {
 #[derive(Debug, Default)]
 pub struct Recovery {
     problems: Vec<(Problem, Option<Evidence>)>,
+    /// Number of the first problems that do not depend on what happens later.
+    certain_count: usize,
     /// Why the judge could not decide whether the responses of the check are right.
     undecided: Option<Problem>,
     /// Whether the run had faults, and the cluster has recovered from them.
@@ -156,13 +187,22 @@ impl Recovery {
         self.has_succeeded = false;
     }
 
-    /// Replaces the findings by problems that have stopped the check, if there are any. All else may be their consequence.
+    /// Adds problems that were certain at `ended`, when the run had this digest. Observers get no later event.
+    pub fn add_certain(&mut self, problems: Vec<(Problem, Evidence)>, ended: Time, digest: Option<Digest>) {
+        self.problems.extend(problems.into_iter().map(|(problem, evidence)| (problem, Some(evidence))));
+        self.certain_count = self.problems.len();
+        self.ended = ended;
+        self.digest = digest;
+        self.warning = None;
+    }
+
+    /// Adds the problems that have stopped the check, if there are any. They replace the findings that may be
+    /// their consequence.
     pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
-        if !problems.is_empty() {
-            self.problems =
-                problems.into_iter().map(|(problem, evidence)| (problem, Some(evidence))).collect();
-            (self.ended, self.warning) = (ended, None);
-        }
+        let Some((first, _)) = problems.first() else { return };
+        let is_interrupted = ProblemKind::of(first) == Some(ProblemKind::Interrupted);
+        self.problems.truncate(if is_interrupted { 0 } else { self.certain_count });
+        self.add_certain(problems, ended, None);
     }
 
     /// Fails the run if the check has failed. Adds a row if it has failed or succeeded.
@@ -205,7 +245,7 @@ impl Recovery {
         summary.ended = self.ended;
         summary.digest = self.digest.unwrap_or(summary.digest);
         if let Some(observer) = observer {
-            events.replay(observer);
+            events.replay_until(self.ended, observer);
         }
     }
 }
@@ -275,9 +315,7 @@ fn check_cluster(
             warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
         }
         Some(CheckError::Failed(mut problem, citation)) => {
-            let (settle, more) = (format_span(scenario.settle), format_span(RECOVERY_TIME));
-            problem.text +=
-                &format!(". Nodes have {settle} and another {more} to recover; --settle extends that");
+            problem.text += &format!(". {}", past.describe_limit(scenario));
             let evidence = cluster.resolve(*citation);
             problems.push((problem, Some(evidence)));
         }

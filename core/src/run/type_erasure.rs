@@ -307,6 +307,7 @@ fn recover<N: Node<Workload: Workload>>(
         storm_end,
         has_deviations,
         has_client_programs: false,
+        limit: None,
     };
     let roles = scenario.members_by_role::<N>();
     check_simulation(sim, None, &|cluster| {

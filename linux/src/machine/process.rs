@@ -1,6 +1,7 @@
 //! A traced process, with its time, random numbers and timers. Their values are the same in every run
 //! with the same seed, and differ from node to node.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
@@ -33,7 +34,8 @@ pub(crate) struct Process {
     pub(crate) parent_index: u64,
     /// The index of the child of the node's first process from which it descends, or which it is.
     pub(crate) branch_index: u64,
-    pub(crate) has_had_sigterm: bool,
+    /// The signals that programs have sent to it.
+    pub(crate) sent_signals: BTreeSet<i32>,
     /// The name of the program, as in ps(1).
     pub(crate) name: String,
     /// Number of exec calls so far.
@@ -100,7 +102,7 @@ impl Process {
             process_index: 0,
             parent_index: 0,
             branch_index: 0,
-            has_had_sigterm: false,
+            sent_signals: BTreeSet::new(),
             name: String::new(),
             exec_count: 0,
             rdtsc_count: 0,
@@ -148,6 +150,7 @@ impl Process {
             generators: None,
             name: self.name.clone(),
             root: self.root.clone(),
+            sent_signals: BTreeSet::new(),
             ..*self
         })
     }
@@ -161,7 +164,7 @@ impl Process {
             rng,
             parent_index: self.process_index,
             branch_index: if self.process_index == 0 { process_index } else { self.branch_index },
-            has_had_sigterm: false,
+            sent_signals: BTreeSet::new(),
             timers: KernelTimers::default(),
             ..inherited
         })

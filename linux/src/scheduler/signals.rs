@@ -85,10 +85,12 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
     let is_for_all = addressing == Addressing::Signed && target == -1;
     let mut real_call = if is_for_all { call } else { with_real_ids(node, id, &call) };
     let recipients = find_recipients(node, pid, &real_call, addressing);
+    for pid in &recipients {
+        node.processes[pid].sent_signals.insert(signal);
+    }
     match signal {
         // The kernel only checks the call, because it could not tell this signal from that of the watchdog.
         SIGSTOP => real_call.arguments[signal_index] = 0,
-        libc::SIGTERM => recipients.iter().for_each(|pid| node.processes[pid].has_had_sigterm = true),
         SIGKILL => recipients.iter().for_each(|pid| release_robust_mutexes_of_process(node, *pid)),
         _ => {}
     }

@@ -26,7 +26,8 @@ pub struct Relative {
     pub has_own_parent: bool,
     /// Whether it is the first child of the node's first process, or descends from that.
     pub is_of_first_child: bool,
-    pub has_had_sigterm: bool,
+    /// The signals that programs have sent to it.
+    pub sent_signals: Vec<i32>,
 }
 
 impl Relative {
@@ -91,7 +92,7 @@ impl Tracer {
             name: process.name.clone(),
             has_own_parent: relatives().any(|other| other.process_index == process.parent_index),
             is_of_first_child: process.branch_index == 1,
-            has_had_sigterm: process.has_had_sigterm,
+            sent_signals: process.sent_signals.iter().copied().collect(),
         };
         relatives().map(describe).collect()
     }

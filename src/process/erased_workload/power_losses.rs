@@ -32,6 +32,11 @@ impl Grace {
         self.power_losses.get(next).is_some_and(|at| *at <= to)
     }
 
+    /// Returns whether a power loss may have taken the effect of this operation.
+    pub(crate) fn forgives_loss_of<Q, A>(&self, write: &Entry<Q, A>) -> bool {
+        self.has_power_loss_in(write.invoked.at, write.completed.at + self.period)
+    }
+
     pub(super) fn apply_to<'a, Q, A>(
         &'a self,
         faults: FaultHistory<'a>,

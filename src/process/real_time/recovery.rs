@@ -31,6 +31,7 @@ impl Runner<'_> {
             storm_end,
             has_deviations: false,
             has_client_programs: false,
+            limit: None,
         };
         self.observer.held = Some(HeldEvents::new(&self.members));
         self.is_checking = true;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use rumormill_core::internal::{log_queue, run_until};
 
 use super::agenda::Agenda;
-use super::readiness::{MAX_WAIT, Stage};
+use super::readiness::Stage;
 use super::{Event, Servers, new_links};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
@@ -28,11 +28,12 @@ const FIRST_NOTE_DELAY: Duration = Duration::from_secs(20);
 pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> BegunRun {
     let count = setup.members.id_count();
     let is_absent = |node: &NodeId| !lock(servers).first_nodes.contains(node);
+    let limit = lock(servers).patience.limit;
+    let role_count = lock(servers).role_stages.len() as u64;
     let boot_setup: Setup<ExternalNode> = Setup {
         members: Members::all(count).without(&NodeSet::from_nodes((0..count).map(NodeId).filter(is_absent))),
         // Each role may start and be set up after another. Then the disks are synced.
-        end: Time::ZERO
-            + Span::from_nanos(MAX_WAIT.as_nanos() * (2 * lock(servers).role_stages.len() as u64 + 1)),
+        end: Time::ZERO + Span::from_nanos(limit.as_nanos() * (2 * role_count + 1)),
         max_events: setup.max_events,
         ..Setup::new(setup.seed, count, setup.config.clone())
     };

@@ -4,7 +4,7 @@ use rumormill_core::internal::LineKind;
 use rumormill_linux::{Incarnation, OrphanedSockets};
 
 use super::clients::OpenRequest;
-use super::survivors::Activity;
+use super::survivors::{Activity, TypeRecords};
 use super::{Event, Servers, write_to_log};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -27,6 +27,7 @@ pub(super) struct ClientProcess {
     /// The instant from which its monotonic clock counts. So that clock does not jump after the startup, which a template runs at time 0.
     origin: Time,
     pub(super) activity: Activity,
+    pub(super) types: TypeRecords,
 }
 
 impl ClientProcess {
@@ -52,6 +53,7 @@ impl Servers {
         for (receiver, packet) in packets {
             if let Some(server) = self.nodes.get_mut(receiver.index()) {
                 server.has_client_packets = true;
+                self.exits.connect(self.clients[index].node, receiver);
             }
             self.schedule_packet(self.clients[index].host(), receiver, packet, now);
         }
@@ -122,7 +124,12 @@ impl Servers {
         };
         traced.join_run(self.machines.host.clone(), clocks);
         traced.allow_long_steps();
-        Ok(ClientProcess { traced, origin: clocks.monotonic, activity: Activity::default() })
+        Ok(ClientProcess {
+            traced,
+            origin: clocks.monotonic,
+            activity: Activity::default(),
+            types: TypeRecords::default(),
+        })
     }
 
     /// Gives a client a packet, or its request, or only the time. Starts its process if the request needs one.

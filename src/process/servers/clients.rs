@@ -7,8 +7,8 @@ use rumormill_linux::FIRST_CLIENT_HOST;
 
 use super::agenda::EventId;
 use super::client_processes::ClientProcess;
+use super::examination::ProbeTarget;
 use super::outcomes::FailedRequest;
-use super::probes::ProbeTarget;
 use super::survivors::Survivor;
 use super::{Event, Servers};
 use crate::base::id::{ClientId, Members, NodeId};
@@ -18,6 +18,7 @@ use crate::node::{Call, ErrorCode, Rejection};
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::line::{shorten_line, type_tag};
 use crate::process::system::ClientKind;
+use crate::process::virtual_time::patience::stretch_pause;
 
 /// Virtual time before a client is started again after an exit, or repeats a final read. It doubles with each failure in a row.
 const FIRST_BACKOFF: Span = Span::from_millis(100);
@@ -158,6 +159,9 @@ impl Servers {
         let Some(request) = self.take_request(index) else { return };
         if request.is_final && result.is_ok() {
             self.outcomes.final_servers.insert(self.clients[index].node);
+            if request.retry_count > 0 {
+                self.recovered_at = ctx.host_time();
+            }
             if self.has_own_requests && self.probe_target.is_none() {
                 self.outcomes.own_final_servers.push(self.clients[index].node);
             }
@@ -224,9 +228,9 @@ impl Servers {
     fn repeat_request(&mut self, index: usize, now: Time) {
         let Some(mut request) = self.take_request(index) else { return };
         self.back_off(index, now);
+        let delay = stretch_pause(SLOW_RETRY_DELAY, now.since(self.settled_at()));
         let client = &mut self.clients[index];
-        let at =
-            if request.retry_count < QUICK_RETRIES { client.backoff_until } else { now + SLOW_RETRY_DELAY };
+        let at = if request.retry_count < QUICK_RETRIES { client.backoff_until } else { now + delay };
         client.backoff_until = at.min(self.repeats_until);
         (request.is_written, request.retry_count) = (false, request.retry_count + 1);
         self.schedule_attempt(index, request, now);

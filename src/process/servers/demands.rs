@@ -16,9 +16,10 @@ use crate::deployment::templates::RequestTemplate;
 use crate::deployment::{Check, Demand, Deployment};
 use crate::node::Rejection;
 use crate::process::Body;
+use crate::process::erased_workload::Grace;
 use crate::process::line::{shorten, type_tag};
 use crate::process::violations::ViolationKind;
-use crate::process::virtual_time::nodes::CheckFailure;
+use crate::process::virtual_time::checks::{CheckFailure, Outlook};
 use crate::workload::{Entry, Outcome, Phase, Problem, Reason};
 
 /// Number of writes that must fail before the first fault to show that the test is set up wrongly.
@@ -49,6 +50,7 @@ pub(super) struct Mismatch {
     pub(super) identity: &'static str,
     /// The positions in the history of the operations that show it.
     pub(super) cited: Vec<usize>,
+    pub(super) outlook: Outlook,
 }
 
 impl Listing {
@@ -63,6 +65,15 @@ impl Listing {
             is_truncated: false,
             doubt: None,
         }
+    }
+
+    /// Returns the positions in the history of the responses that it consists of.
+    pub(super) fn list_reads(&self) -> Vec<usize> {
+        self.reads.clone()
+    }
+
+    pub(super) fn outputs(&self) -> &[String] {
+        &self.outputs
     }
 
     /// Describes the first line that differs from the expected one. White space around lines, and empty lines, do not count.
@@ -88,6 +99,7 @@ impl Listing {
             // A smaller run may print nothing only because it has no data.
             identity: if lines.is_empty() { "no output" } else { "wrong output" },
             cited: Vec::from_iter(self.reads.get(number).copied()),
+            outlook: Outlook::Open,
         })
     }
 }
@@ -185,9 +197,10 @@ impl Servers {
         check: &Check,
         listings: &[Listing],
         history: &[Entry<Body, Body>],
+        grace: &Grace,
     ) -> Result<Option<String>, Box<CheckFailure>> {
         listings.iter().try_fold(None, |doubt, listing| {
-            Ok(doubt.or(self.judge_listing(name, check, listing, history)?).or(listing.doubt.clone()))
+            Ok(doubt.or(self.judge_listing(name, check, listing, history, grace)?).or(listing.doubt.clone()))
         })
     }
 
@@ -197,8 +210,9 @@ impl Servers {
         check: &Check,
         listing: &Listing,
         history: &[Entry<Body, Body>],
+        grace: &Grace,
     ) -> Result<Option<String>, Box<CheckFailure>> {
-        let to_failure = |Mismatch { mut text, identity, cited }| {
+        let to_failure = |Mismatch { mut text, identity, cited, outlook }| {
             if let Some(command) = check.command() {
                 text += &format!(". The check runs `{}`", shorten(&to_one_line(command)));
             }
@@ -208,6 +222,7 @@ impl Servers {
                 identity: identity.to_owned(),
                 cited,
                 nodes: Vec::from_iter(listing.node),
+                outlook,
             })
         };
         let to_unknown = |words: String| {
@@ -218,6 +233,7 @@ impl Servers {
                 identity: printable(name),
                 cited: Vec::new(),
                 nodes: Vec::new(),
+                outlook: Outlook::Final,
             })
         };
         if listing.is_truncated {
@@ -246,7 +262,7 @@ impl Servers {
             let due = if is_late { write.completed.at + self.settle } else { write.completed.at };
             due <= read.invoked.at
         };
-        let writes = Writes::new(history, of, &is_due);
+        let writes = Writes::new(history, of, &|write| is_due(write) && !grace.forgives_loss_of(write));
         if let Some(mut mismatch) = writes.find_mismatch(&listing.outputs, &listing.name) {
             let key_at = |position: usize| HttpRequest::from_json(&history[position].request.text)?.key;
             let same_key = listing.reads.iter().find(|read| key_at(**read) == key_at(mismatch.cited[0]));

@@ -16,9 +16,14 @@ use crate::process::external_node::NodeContext;
 use crate::process::failures::to_process_end;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::{Machines as _, Nodes as _};
+use crate::process::virtual_time::patience::stretch_pause;
 use crate::process::virtual_time::stepped_process::ProcessFailure;
 use crate::report::short::programs::describe_end;
-use crate::sim::fault::Fault;
+
+mod crashes;
+
+use crashes::Cause;
+pub(super) use crashes::Exits;
 
 /// The signals with which a program crashes. Programs also send the others to each other on purpose.
 const FATAL_SIGNALS: [i32; 7] = [SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS];
@@ -31,7 +36,7 @@ const RESTART_DELAY: Span = Span::from_secs(1);
 
 impl Servers {
     /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon,
-    /// and what SIGTERM has ended may be a script, whose child is the server.
+    /// and what a stop has ended may be a script, whose child is the server.
     pub(super) fn find_end_of_server(&self, node: NodeId) -> Option<ProcessEnd> {
         let shell = self.machines.processes.get(&node).filter(|_| self.role_of(node).run.is_some())?;
         let status = shell.tracer.first_child_status().filter(|status| {
@@ -52,13 +57,44 @@ impl Servers {
         self.role_of(node).may_exit && (end == ProcessEnd::Exited(0) || !(has_never_worked || is_last))
     }
 
-    /// Returns whether a fault may be the cause of an error now.
-    fn is_under_faults(&self, now: Time) -> bool {
-        let is_felt = |fault: &Fault| {
-            let (start, end) = fault.period(self.storm_end);
-            start <= now && (end == Time::MAX || now < self.storm_end + self.settle)
-        };
-        self.run.boot_time.is_none() || self.faults.iter().any(is_felt)
+    /// Returns whether a fault that has begun could reach the server of a node.
+    fn find_cause(&self, node: NodeId, now: Time) -> Cause {
+        let can_reach = |fault| self.exits.can_reach(fault, node);
+        let mut begun = self.faults.iter().filter(|fault| fault.period(self.storm_end).0 <= now);
+        if self.has_unlisted_faults || begun.any(can_reach) { Cause::Fault } else { Cause::Unexplained }
+    }
+
+    /// Records that a server has ended with an error for which its role provides. Fails the run if it keeps doing that.
+    fn note_error(&mut self, node: NodeId, end: ProcessEnd, now: Time) {
+        let cause = self.find_cause(node, now);
+        let has_left = self.nodes[node.index()].has_left;
+        let lasts_forever = self.faults.iter().any(|fault| fault.lasts == Some(Span::FOREVER));
+        if has_left || cause == Cause::Unexplained || (now >= self.settled_at() && !lasts_forever) {
+            self.outcomes.add_server_error(node, &describe_end(end), now);
+        }
+        if has_left {
+            return;
+        }
+
+        self.exits.note_crash(node, end, cause, now);
+        if self.exits.keeps_crashing(node) {
+            let text = format!(
+                "at {}, the server of {node} {}. It keeps crashing, although no fault could reach it",
+                format_time(now),
+                describe_end(end)
+            );
+            let logs =
+                vec![(format!("The log of {node} ends with"), self.nodes[node.index()].log.to_texts())];
+            self.report_with_logs(node, now, ViolationKind::ServerEnded, text, logs);
+        }
+    }
+
+    /// Returns when a supervisor starts a server again. After `settle` it backs off, since each start takes real time.
+    fn find_restart_time(&self, end: ProcessEnd, now: Time) -> Time {
+        if end == ProcessEnd::Exited(0) {
+            return now + RESTART_DELAY;
+        }
+        now + stretch_pause(RESTART_DELAY, now.since(self.settled_at()))
     }
 
     /// Returns whether an end fails the run wherever it happens. To abort is a right response to a failed sync, a
@@ -150,7 +186,7 @@ impl Servers {
             let was_ready = server.has_done_a_round || (server.is_ready && now >= self.storm_end);
             server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);
             (server.is_ready, server.ready_at, server.last_end) = (false, None, Some(end));
-            self.agenda.add(now + RESTART_DELAY, Event::Start(me, start_count));
+            self.agenda.add(self.find_restart_time(end, now), Event::Start(me, start_count));
         } else if let Some(excuse) = excuse {
             server.is_ready = false;
             server.ready_at = None;
@@ -170,14 +206,6 @@ impl Servers {
             self.interrupt_check(me);
         }
 
-        let server = &self.nodes[me.index()];
-        if end != ProcessEnd::Exited(0)
-            && excuse.is_none()
-            && !server.is_stopping
-            && (server.has_left || !self.is_under_faults(now))
-        {
-            self.outcomes.add_server_error(me, &describe_end(end), self.run.to_scenario_time(now));
-        }
         if end != ProcessEnd::Exited(0) && excuse.is_none() && self.outcomes.may_have_duplicates {
             self.outcomes
                 .exit_after_duplicate
@@ -187,6 +215,11 @@ impl Servers {
         log.flush();
         self.nodes[me.index()].log = log.tail();
         self.write_remark(&"rumormill", &format!("the server {}", describe_end(end)), ctx);
+        let is_error =
+            end != ProcessEnd::Exited(0) && excuse.is_none() && !self.nodes[me.index()].is_stopping;
+        if is_error && self.run.boot_time.is_some() {
+            self.note_error(me, end, now);
+        }
         self.advance_stage(now);
         true
     }

@@ -8,6 +8,7 @@ use crate::deployment::find_written_id;
 use crate::deployment::http::HttpRequest;
 use crate::process::Body;
 use crate::process::line::{shorten, type_tag};
+use crate::process::virtual_time::checks::Outlook;
 use crate::workload::{Entry, Outcome, Phase};
 
 mod records;
@@ -120,6 +121,7 @@ impl Writes {
         } else if other_count > 0 {
             text += &format!(". The same holds for {other_count} more");
         }
-        Some(Mismatch { text, identity, cited: vec![write.position] })
+        let outlook = if flaw == Flaw::Lost { Outlook::Lagging } else { Outlook::Final };
+        Some(Mismatch { text, identity, cited: vec![write.position], outlook })
     }
 }

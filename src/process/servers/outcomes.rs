@@ -190,7 +190,7 @@ impl Servers {
         {
             let advice = match successes.is_empty() {
                 true => self.advise_on_connecting(*node),
-                false => ". --settle gives servers more time to recover".to_owned(),
+                false => format!(". {}", self.patience.advise_on_recovery()),
             };
             let text = format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at));
             warnings.push((text, Concern::FailedFinalRequest));

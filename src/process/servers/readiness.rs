@@ -10,7 +10,6 @@ use super::stops::Shutdown;
 use super::tasks::{TaskEnd, TaskOutput, is_mark};
 use super::{Event, Servers, write_to_log};
 use crate::base::id::{NodeId, abbreviate_nodes};
-use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::deployment::RoleId;
 use crate::process::external_node::{NodeContext, Timer};
@@ -18,17 +17,18 @@ use crate::process::line::shorten_line;
 use crate::process::stderr::Tail;
 use crate::process::system::Task;
 use crate::process::violations::ViolationKind;
+use crate::process::virtual_time::patience::stretch_pause;
 use crate::report::short::programs::describe_end;
 use crate::sim::fault::Fault;
-
-/// Maximum virtual time of a stage.
-pub(super) const MAX_WAIT: Span = Span::from_secs(60);
 
 /// Virtual time before the first run of `--ready`. It grows by half after each failure, because a run may take much real time.
 const FIRST_PROBE_DELAY: Span = Span::from_millis(100);
 
-/// Maximum virtual time between two runs of `--ready`. One that takes longer is not awaited.
-const MAX_PROBE_DELAY: Span = Span::from_secs(5);
+/// Virtual time after which `--ready` runs again although it has not ended, unless its delay has grown beyond that.
+const PROBE_TIMEOUT: Span = Span::from_secs(5);
+
+/// Maximum virtual time between two runs of `--ready`.
+const MAX_PROBE_DELAY: Span = Span::from_secs(60);
 
 /// Virtual time for which a server must have listened to count as ready without `--ready`. Many listen before they create or load their data.
 const LISTENING_TIME: Span = Span::from_secs(1);
@@ -69,7 +69,7 @@ pub(super) struct Server {
     pub(super) is_upgraded: bool,
     /// Whether a stop or an upgrade waits for the server to exit.
     pub(super) is_stopping: bool,
-    /// `Some` once the server has got SIGTERM.
+    /// `Some` once the server has been asked to exit.
     pub(super) shutdown: Option<Shutdown>,
     /// The time before which `ready` does not count, because the server has ended with an error before.
     distrusted_until: Time,
@@ -83,8 +83,9 @@ pub(super) struct Server {
     pub(super) ready_at: Option<Time>,
     probe_count: u32,
     pub(super) running_task_count: u32,
+    running_action_count: u32,
     /// The output of the task that runs.
-    task_output: TaskOutput,
+    pub(super) task_output: TaskOutput,
     /// The exit status and the output of the last run of `--ready` that has failed.
     failed_probe: Option<(i32, Vec<String>)>,
     pub(super) listeners: Vec<SocketAddr>,
@@ -102,6 +103,10 @@ impl Servers {
     pub(super) fn note_start(&mut self, node: NodeId, now: Time) {
         let Server { is_awaited, has_client_packets, is_upgraded, last_end, has_done_a_round, .. } =
             self.nodes[node.index()];
+        if self.nodes[node.index()].is_stopping {
+            self.healed_at = now;
+        }
+        self.exits.note_start(node, self.run.to_scenario_time(now));
         let is_awaited = is_awaited || self.stage == Stage::Starting;
         let has_failed = last_end.is_some_and(|end| end != ProcessEnd::Exited(0));
         let distrusted_until = if has_failed { now + PROBATION_TIME } else { Time::ZERO };
@@ -125,12 +130,20 @@ impl Servers {
     pub(super) fn note_ready(&mut self, node: NodeId, now: Time) {
         let server = &mut self.nodes[node.index()];
         (server.is_ready, server.is_awaited, server.last_end) = (true, false, None);
+        // The first `ready` after a restart runs only when `settle` has ended, so its success says nothing about the time.
+        let is_late = server.failed_probe.is_some() || server.ready_at == Some(now);
+        if self.stage == Stage::Recovering && is_late {
+            self.healed_at = now;
+            self.recovered_at = now;
+        }
         self.continue_upgrade(now);
     }
 
     /// Returns the timer with which a node begins a task.
     pub(super) fn begin_task(&mut self, node: NodeId, task: Task) -> Timer {
-        self.nodes[node.index()].running_task_count += u32::from(task != Task::Stop);
+        let server = &mut self.nodes[node.index()];
+        server.running_task_count += u32::from(task != Task::Stop);
+        server.running_action_count += u32::from(matches!(task, Task::Action(_)));
         Timer::Task(task)
     }
 
@@ -145,7 +158,7 @@ impl Servers {
             return None;
         }
         server.probe_count += 1;
-        self.agenda.add(now + MAX_PROBE_DELAY, Event::Probe(node, count + 1));
+        self.agenda.add(now + to_probe_delay(count + 1).max(PROBE_TIMEOUT), Event::Probe(node, count + 1));
         Some(self.begin_task(node, Task::Ready))
     }
 
@@ -164,19 +177,66 @@ impl Servers {
         self.first_nodes.iter().copied().filter(is_unready).collect()
     }
 
-    /// Holds back the final requests until the servers that were restarted are ready, unless they have had their time.
-    pub(super) fn await_restarted_servers(&mut self, now: Time) {
-        let nodes = self.list_unready();
-        if nodes.is_empty() || now >= self.recovery_deadline {
+    /// Returns the end of `settle`. It begins when the last fault has really ended.
+    pub(super) fn settled_at(&self) -> Time {
+        self.storm_end.max(self.healed_at) + self.settle
+    }
+
+    /// Returns the time by which the servers must have recovered from the faults.
+    pub(super) fn recovery_deadline(&self) -> Time {
+        self.storm_end + self.settle + self.patience.limit
+    }
+
+    /// Notes that something works at `now`, for which the run has waited since `start`.
+    pub(super) fn note_recovery_since(&mut self, start: Time, now: Time) {
+        if now > start + MAX_PROBE_DELAY {
+            self.recovered_at = now;
+        }
+    }
+
+    fn has_running_action(&self) -> bool {
+        let is_busy = |node: NodeId| self.nodes[node.index()].running_action_count > 0 && !self.is_gone(node);
+        self.run.members.iter().any(is_busy)
+    }
+
+    /// Holds back the final requests until all actions have ended, the servers that were restarted are ready, and the
+    /// system has then had its time to settle.
+    pub(super) fn await_end_of_faults(&mut self, now: Time) {
+        if now >= self.recovery_deadline() {
             return;
         }
+        let nodes = self.list_unready();
+        if nodes.is_empty() && !self.has_running_action() {
+            return self.release_requests(now);
+        }
+
         for node in nodes {
             let server = &mut self.nodes[node.index()];
             server.is_awaited = true;
             self.agenda.add(now, Event::Probe(node, server.probe_count));
         }
-        (self.stage, self.requests_wait_until) = (Stage::Recovering, self.recovery_deadline);
-        self.agenda.add(self.recovery_deadline, Event::Deadline(Stage::Recovering));
+        self.stage = Stage::Recovering;
+        self.requests_wait_until = self.recovery_deadline();
+        self.agenda.add(self.recovery_deadline(), Event::Deadline(Stage::Recovering));
+    }
+
+    /// Lets the final requests begin once the system has settled.
+    fn release_requests(&mut self, now: Time) {
+        let is_delayed = self.healed_at > self.storm_end;
+        self.requests_wait_until = if is_delayed { now.max(self.settled_at()) } else { now };
+        // A server that got ready at the last moment may still have to find its leader.
+        if self.repeats_until > Time::ZERO {
+            self.repeats_until = self.repeats_until.max(self.requests_wait_until + self.timeout);
+        }
+    }
+
+    /// Lets the `ready` of a server run again after a crash.
+    pub(super) fn await_unless_ready(&mut self, node: NodeId, now: Time) {
+        let server = &mut self.nodes[node.index()];
+        if !server.is_ready && !server.is_awaited {
+            server.is_awaited = true;
+            self.agenda.add(now, Event::Probe(node, server.probe_count));
+        }
     }
 
     /// Lets a server that is ready show that again. Without a `ready`, it must still listen on a port.
@@ -247,7 +307,7 @@ impl Servers {
         };
         self.role_stages[id.0] = next;
         if next != RoleStage::Done {
-            self.agenda.add(now + MAX_WAIT, Event::RoleDeadline(id, next));
+            self.agenda.add(now + self.patience.limit, Event::RoleDeadline(id, next));
         }
         true
     }
@@ -326,6 +386,10 @@ impl Servers {
         let (deployment, id) = (self.deployment, self.roles[node.index()]);
         let (role, server) = (self.role_of(node), &mut self.nodes[node.index()]);
         server.running_task_count = server.running_task_count.saturating_sub(1);
+        if matches!(Task::from_code(end.code), Task::Action(_)) {
+            server.running_action_count = server.running_action_count.saturating_sub(1);
+            self.healed_at = now;
+        }
         match (Task::from_code(end.code), status) {
             (Task::Check, _) => self.end_check(node, end, ctx),
             (Task::Action(index), _) => self.end_action(index, &end, ctx),
@@ -345,10 +409,8 @@ impl Servers {
                     return self.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
                 }
                 server.failed_probe = Some((status, output));
-                let delay = (1..server.probe_count).fold(FIRST_PROBE_DELAY, |delay, _| {
-                    Span::from_nanos(delay.as_nanos() * 3 / 2).min(MAX_PROBE_DELAY)
-                });
-                self.agenda.add(now + delay, Event::Probe(node, server.probe_count));
+                self.agenda
+                    .add(now + to_probe_delay(server.probe_count), Event::Probe(node, server.probe_count));
             }
             (Task::Setup, 0) | (Task::Sync, _) => server.is_awaited = false,
             (Task::Setup, _) => {
@@ -382,24 +444,21 @@ impl Servers {
                 while self.deployment.role_ids().any(|role| self.advance_role(role, now)) {}
                 if self.role_stages.iter().all(|stage| *stage == RoleStage::Done) {
                     self.stage = Stage::Syncing;
-                    self.agenda.add(now + MAX_WAIT, Event::Deadline(Stage::Syncing));
+                    self.agenda.add(now + self.patience.limit, Event::Deadline(Stage::Syncing));
                     self.await_task(Task::Sync, self.list_booting(), now);
                     self.advance_stage(now);
                 }
             }
             _ if self.nodes.iter().any(|server| server.is_awaited) => {}
-            Stage::Recovering if !self.upgrades.is_empty() => {}
+            Stage::Recovering if !self.upgrades.is_empty() || self.has_running_action() => {}
             Stage::Syncing => {
                 self.stage = Stage::Running;
                 // The simulation of the start can be stopped only after an event.
                 self.agenda.add(now, Event::Deadline(Stage::Syncing));
             }
             Stage::Recovering => {
-                (self.stage, self.requests_wait_until) = (Stage::Running, now);
-                // A server that got ready at the last moment may still have to find its leader.
-                if self.repeats_until > Time::ZERO {
-                    self.repeats_until = self.repeats_until.max(now + self.timeout);
-                }
+                self.stage = Stage::Running;
+                self.release_requests(now);
             }
         }
     }
@@ -445,7 +504,7 @@ impl Servers {
             (format!("The log of {node} ends with"), server.log.to_texts()),
             (format!("{name} printed"), server.task_output.last_lines()),
         ];
-        let text = format!("{name} did not end within {} on {node}", format_span(MAX_WAIT));
+        let text = format!("{name} did not end within {} on {node}", self.patience.name_limit());
         self.report_with_logs(node, now, ViolationKind::SetupFailed, text, logs);
     }
 
@@ -459,23 +518,41 @@ impl Servers {
         if stage == RoleStage::SettingUp {
             return self.report_unfinished_task(&self.deployment.name_key(role, "setup"), node, now);
         }
-        let (text, logs) = self.describe_unready(&nodes, &format_span(MAX_WAIT));
+        let (text, logs) = self.describe_unready(&nodes, &self.patience.name_limit());
         self.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
     }
 
     pub(super) fn miss_deadline(&mut self, stage: Stage, now: Time) {
+        if self.stage != stage {
+            return;
+        }
         let nodes = self.awaited_nodes();
-        let Some(&node) = nodes.first().filter(|_| self.stage == stage) else { return };
+        if stage == Stage::Recovering {
+            self.stage = Stage::Running;
+        }
+        let Some(&node) = nodes.first() else { return };
         if stage == Stage::Syncing {
             return self.report_unfinished_task("sync", node, now);
         }
+
         // Faults that last forever may excuse this, so the check of recovery decides whether it is a failure.
-        let (text, logs) =
-            self.describe_unready(&nodes, &format!("--settle and another {}", format_span(MAX_WAIT)));
+        let limit = format!("`settle` and another {}", self.patience.name_limit());
+        let (text, logs) = self.describe_unready(&nodes, &limit);
         self.outcomes.warnings.push(format!("after its restart, {text}"));
         self.outcomes.logs_of_failure.extend(logs.into_iter().take(1));
-        self.stage = Stage::Running;
     }
+}
+
+/// Returns the time between this run of `--ready`, counted from 1, and the next one.
+fn to_probe_delay(count: u32) -> Span {
+    let mut delay = FIRST_PROBE_DELAY;
+    let mut waited = Span::ZERO;
+    for _ in 1..count {
+        waited = waited + delay;
+        let grown = Span::from_nanos(delay.as_nanos() * 3 / 2).min(PROBE_TIMEOUT);
+        delay = stretch_pause(grown, waited).min(MAX_PROBE_DELAY);
+    }
+    delay
 }
 
 /// Returns words such as "listens on 0.0.0.0:80".

@@ -21,8 +21,12 @@ use crate::scenario::Scenario;
 const SHELL_WORDS: &str =
     ". : ! cd command eval exec exit export kill read set source trap ulimit umask wait";
 
-/// The script that sends SIGTERM to the server of a node.
-pub(super) const STOP_SERVER: &str = "kill $server 2>/dev/null\n";
+/// What the command of a check reads on its stdin.
+#[derive(Clone, Copy)]
+pub(super) enum CheckInput {
+    History,
+    Empty,
+}
 
 /// What the scripts of one run tell their commands.
 pub(super) struct Scripts {
@@ -85,8 +89,12 @@ impl Scripts {
     }
 
     /// Returns the script of a check. The quotes around the delimiter keep the history text, and no line of JSON equals it.
-    pub(super) fn for_check(command: &str, history: &str) -> String {
-        let run = format!("{} <\"$RUMORMILL_HISTORY\" 2>&1 >&3 3>&-", in_new_shell(command));
+    pub(super) fn for_check(command: &str, history: &str, input: CheckInput) -> String {
+        let stdin = match input {
+            CheckInput::History => "\"$RUMORMILL_HISTORY\"",
+            CheckInput::Empty => "/dev/null",
+        };
+        let run = format!("{} <{stdin} 2>&1 >&3 3>&-", in_new_shell(command));
         format!(
             "export RUMORMILL_HISTORY=/simdisk/{HISTORY_FILE}\ncommand -p cat >\"$RUMORMILL_HISTORY\" <<'END'\n{history}END\n{}",
             with_stderr_apart(&run, Task::Check)

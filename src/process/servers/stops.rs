@@ -1,13 +1,13 @@
-//! Graceful stops of servers, for the fault `stop` and for rolling upgrades: SIGTERM, SIGKILL after a time of grace, and a new start.
+//! Graceful stops of servers, for the fault `stop` and for rolling upgrades: the role's `stop_signal`, SIGKILL after a
+//! time of grace, and a new start.
 //!
-//! SIGTERM goes to the first process of the server. Once that has ended, each process gets it whose parent has
+//! The signal goes to the first process of the server. Once that has ended, each process gets it whose parent has
 //! ended, unless it has had it. So the signal reaches a server below a script once, and the server stops its
 //! workers in its own order.
 
 use rumormill_core::internal::{ProcessEnd, Stop, WarningKind};
-use signal_hook::consts::SIGTERM;
 
-use super::{Event, Servers, scripts};
+use super::{Event, Servers};
 use crate::base::id::NodeId;
 use crate::base::rounded::{format_span, format_time};
 use crate::base::time::{Span, Time};
@@ -18,16 +18,23 @@ use crate::process::virtual_time::nodes::Machines as _;
 use crate::process::virtual_time::stepped_process::StepInput;
 use crate::sim::fault::FaultKind;
 
-/// Maximum number of times that a stop passes SIGTERM on. A process may start another one at each signal.
+/// Maximum number of times that a stop passes its signal on. A process may start another one at each signal.
 const MAX_ROUNDS: usize = 16;
 
-/// The stop of a server that has got SIGTERM.
+/// The stop of a server that has got its signal.
 pub(super) struct Shutdown {
     grace: Span,
-    /// The earliest time of the next start.
-    down_until: Time,
-    /// The processes to which SIGTERM has been passed on, in each round.
+    /// The fault that has asked for it, unless that was an upgrade.
+    fault: Option<FaultPeriod>,
+    /// The processes to which the signal has been passed on, in each round.
     rounds: Vec<Vec<i32>>,
+}
+
+#[derive(Clone, Copy)]
+struct FaultPeriod {
+    start: Time,
+    /// The earliest time of the server's next start.
+    end: Time,
 }
 
 /// What a warning about a stop is about.
@@ -55,7 +62,7 @@ impl Servers {
     /// Asks the server of the context's node to exit for its upgrade, unless a fault has replaced it meanwhile.
     pub(super) fn stop_for_upgrade(&mut self, ctx: &mut NodeContext<'_>) {
         if self.nodes[ctx.me().index()].is_stopping && self.can_stop(ctx.me()) {
-            self.send_sigterm(UPGRADE, Stop::DEFAULT_GRACE, Time::ZERO, ctx);
+            self.send_stop_signal(UPGRADE, Stop::DEFAULT_GRACE, None, ctx);
         }
     }
 
@@ -72,7 +79,8 @@ impl Servers {
         {
             self.untouched_faults.remove(&index);
             self.note_stopping(me);
-            self.send_sigterm("stop", grace, self.faults[index].period(self.storm_end).1, ctx);
+            let (start, end) = self.faults[index].period(self.storm_end);
+            self.send_stop_signal("stop", grace, Some(FaultPeriod { start, end }), ctx);
         }
     }
 
@@ -87,18 +95,31 @@ impl Servers {
         server.ready_at = None;
     }
 
-    fn send_sigterm(&mut self, label: &str, grace: Span, down_until: Time, ctx: &mut NodeContext<'_>) {
+    fn send_stop_signal(
+        &mut self,
+        label: &str,
+        grace: Span,
+        fault: Option<FaultPeriod>,
+        ctx: &mut NodeContext<'_>,
+    ) {
         let me = ctx.me();
-        self.nodes[me.index()].shutdown = Some(Shutdown { grace, down_until, rounds: Vec::new() });
+        self.nodes[me.index()].shutdown = Some(Shutdown { grace, fault, rounds: Vec::new() });
         let end_of_grace = Timer::EndOfGrace(self.run.startups[me.index()].start_count);
         self.agenda.add(ctx.host_time() + grace, Event::Timer(me, end_of_grace));
 
-        self.write_remark(&label, "the server gets SIGTERM", ctx);
-        self.step(StepInput::Script(scripts::STOP_SERVER), ctx);
+        self.write_remark(&label, &format!("the server gets {}", self.role_of(me).stop_signal), ctx);
+        self.signal_processes("$server", ctx);
     }
 
-    /// Passes SIGTERM on to the orphans of the context's node, if its first process has ended in a stop.
+    /// Sends the signal of the context's node to processes, which are words for its shell.
+    fn signal_processes(&mut self, ids: &str, ctx: &mut NodeContext<'_>) {
+        let signal = self.role_of(ctx.me()).stop_signal.number();
+        self.step(StepInput::Script(&format!("kill -{signal} {ids} 2>/dev/null\n")), ctx);
+    }
+
+    /// Passes the signal on to the orphans of the context's node, if its first process has ended in a stop.
     pub(super) fn stop_remaining_processes(&mut self, ctx: &mut NodeContext<'_>) {
+        let signal = self.role_of(ctx.me()).stop_signal.number();
         if let Some(shutdown) = &mut self.nodes[ctx.me().index()].shutdown
             && shutdown.rounds.len() < MAX_ROUNDS
             && let Some(shell) = self.machines.processes.get(&ctx.me())
@@ -108,7 +129,7 @@ impl Servers {
             orphans.retain(|process| {
                 // The shell may stall before it sends the signal.
                 let is_listed = shutdown.rounds.iter().any(|round| round.contains(&process.id));
-                !process.has_own_parent && !process.has_had_sigterm && !is_listed
+                !process.has_own_parent && !process.sent_signals.contains(&signal) && !is_listed
             });
             if orphans.is_empty() {
                 return;
@@ -116,7 +137,7 @@ impl Servers {
 
             shutdown.rounds.push(orphans.iter().map(|process| process.id).collect());
             let ids = Vec::from_iter(orphans.iter().map(|process| process.id.to_string())).join(" ");
-            self.step(StepInput::Script(&format!("kill {ids} 2>/dev/null\n")), ctx);
+            self.signal_processes(&ids, ctx);
         }
     }
 
@@ -127,8 +148,9 @@ impl Servers {
             && self.run.startups[me.index()].start_count == start_count
             && self.machines.processes.contains_key(&me)
         {
+            let signal = self.role_of(me).stop_signal;
             let text = format!(
-                "the server gets SIGKILL, because it still runs {} after SIGTERM",
+                "the server gets SIGKILL, because it still runs {} after {signal}",
                 format_span(grace)
             );
             self.write_remark(&"rumormill", &text, ctx);
@@ -136,7 +158,7 @@ impl Servers {
             self.warn_once(
                 BadStop::Overdue,
                 format!(
-                    "at {at}, {me} was killed, because it still ran {} after SIGTERM",
+                    "at {at}, {me} was killed, because it still ran {} after {signal}; if it exits at another signal, name that in its role's `stop_signal`",
                     format_span(grace)
                 ),
             );
@@ -148,13 +170,14 @@ impl Servers {
 
     /// Handles the exit of a server that was asked to stop.
     pub(super) fn end_stop(&mut self, node: NodeId, end: ProcessEnd, now: Time) {
+        let signal = self.role_of(node).stop_signal;
         // Shells and the JVM report a signal as 128 plus its number.
         if let ProcessEnd::Exited(status) = end
-            && ![0, 128 + SIGTERM].contains(&status)
+            && ![0, 128 + signal.number()].contains(&status)
         {
             self.warn_once(
                 BadStop::Failed,
-                format!("at {}, {node} exited with status {status} after SIGTERM", format_time(now)),
+                format!("at {}, {node} exited with status {status} after {signal}", format_time(now)),
             );
         }
         self.schedule_start_after_stop(node, now);
@@ -169,8 +192,13 @@ impl Servers {
     }
 
     fn schedule_start_after_stop(&mut self, node: NodeId, now: Time) {
-        let at =
-            self.nodes[node.index()].shutdown.as_ref().map_or(now, |shutdown| shutdown.down_until.max(now));
+        let fault = self.nodes[node.index()].shutdown.as_ref().and_then(|shutdown| shutdown.fault);
+        if let Some(FaultPeriod { start, end }) = fault
+            && now > end
+        {
+            self.run.incidents.long_stops.push((start, now));
+        }
+        let at = fault.map_or(now, |fault| fault.end.max(now));
         self.agenda.add(at, Event::Start(node, self.run.startups[node.index()].start_count));
     }
 }

@@ -7,18 +7,15 @@ use rumormill_core::internal::{FaultTiming, ProgramFault, WarningKind, WarningTo
 
 use super::client_processes::ClientProcess;
 use super::clients::QUICK_RETRIES;
-use super::probes::{MIN_WAIT, ProbeTarget};
+use super::examination::ProbeTarget;
+use super::recovery::MIN_WAIT;
 use super::{Event, Servers};
-use crate::base::hash::stable_hash;
+use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 use crate::node::ErrorCode;
 use crate::process::line::type_tag;
 use crate::sim::fault::{Fault, FaultKind};
-
-/// Virtual time without faults that a process with `must_recover` has for a response after its timeout. Final requests may wait
-/// for it, so it is shorter than their time.
-const LATE_RESPONSE_TIME: Span = Span::from_secs(45);
 
 /// Virtual time after which a check or a `ready` that has not ended may be waiting for a frozen process.
 pub(super) const MAX_WAIT_BESIDE_FROZEN: Span = Span::from_secs(5);
@@ -31,8 +28,19 @@ pub(super) struct Activity {
     asked_at: Time,
     pub(super) has_sent_packets: bool,
     error: Option<ErrorCode>,
-    /// The hash of a type of request that has had no answer since it failed. A library may have one connection for each type.
-    failed_type: Option<u64>,
+}
+
+/// What a client process has done with each type of request that it has got. A library may have one connection for
+/// each type.
+#[derive(Default)]
+pub(super) struct TypeRecords(IndexMap<String, TypeRecord>);
+
+#[derive(Clone, Copy, Default)]
+struct TypeRecord {
+    /// When it got the latest request that has succeeded, or time 0.
+    served_at: Time,
+    /// Whether a request has had no answer since then.
+    has_failed: bool,
 }
 
 /// What a client keeps about processes that may not have recovered.
@@ -64,7 +72,6 @@ impl Activity {
             asked_at: now,
             has_sent_packets: false,
             error: Some(ErrorCode::Timeout),
-            failed_type: self.failed_type,
         };
     }
 
@@ -84,44 +91,52 @@ impl Servers {
     }
 
     /// Returns whether a process of the load has yet to show that it works.
-    fn is_unproven(&self, activity: Activity, now: Time) -> bool {
+    fn is_unproven(&self, process: &ClientProcess, now: Time) -> bool {
+        let activity = process.activity;
         let since = if activity.error.is_some() { Time::ZERO } else { activity.asked_at };
         activity.name_in_load.is_some()
             && (activity.is_unanswered()
-                || activity.failed_type.is_some()
+                || process.types.0.values().any(|record| self.is_type_unproven(*record, now))
                 || self.list_faults_between(since, now).next().is_some())
+    }
+
+    /// Returns whether a process has yet to show that it can send a type of request. If it must recover, only a
+    /// success since the last fault shows that.
+    fn is_type_unproven(&self, record: TypeRecord, now: Time) -> bool {
+        let has_met_fault = self.list_faults_between(record.served_at, now).next().is_some();
+        record.has_failed || (self.deployment.clients.must_recover && has_met_fault)
+    }
+
+    fn find_oldest_process(&self, index: usize) -> Option<&ClientProcess> {
+        let client = &self.clients[index];
+        client.survivor.frozen.as_ref().or(client.process.as_ref())
     }
 
     /// Returns whether a client's process from the load still exists, and has yet to show that it works.
     pub(super) fn has_unproven_survivor(&self, index: usize, now: Time) -> bool {
-        let client = &self.clients[index];
-        client
-            .survivor
-            .frozen
-            .as_ref()
-            .or(client.process.as_ref())
-            .is_some_and(|process| self.is_unproven(process.activity, now))
+        self.find_oldest_process(index).is_some_and(|process| self.is_unproven(process, now))
     }
 
-    /// Returns whether the oldest process of a client has failed this type of request, and has had no answer to it since.
-    pub(super) fn has_survivor_failed(&self, index: usize, request_type: &str) -> bool {
-        let client = &self.clients[index];
-        let process = client.survivor.frozen.as_ref().or(client.process.as_ref());
-        process.is_some_and(|process| process.activity.failed_type == Some(stable_hash(&request_type)))
+    /// Returns whether the oldest process of a client has yet to show that it can send this type of request.
+    pub(super) fn must_survivor_repeat(&self, index: usize, request_type: &str, now: Time) -> bool {
+        let record = self.find_oldest_process(index).and_then(|process| process.types.0.get(request_type));
+        record.is_some_and(|record| self.is_type_unproven(*record, now))
     }
 
     /// Records the response of a client, which is a success or an error with this code.
     pub(super) fn note_response(&mut self, index: usize, error: Option<ErrorCode>, now: Time) {
         let client = &mut self.clients[index];
         let suspect = client.survivor.suspect.take();
-        let Some(ClientProcess { activity, .. }) = &mut client.process else { return };
+        let Some(ClientProcess { activity, types, .. }) = &mut client.process else { return };
         activity.error = error.filter(|code| !describes_state(*code));
-        let request_type = client.request.as_ref().map(|request| stable_hash(&type_tag(&request.body.text)));
-        if activity.is_unanswered() {
-            activity.failed_type = activity.failed_type.or(request_type);
-        } else if activity.failed_type == request_type {
-            activity.failed_type = None;
+        if let Some(request) = &client.request {
+            let record = types.0.entry(type_tag(&request.body.text)).or_default();
+            if activity.error.is_none() {
+                *record = TypeRecord { served_at: activity.asked_at, has_failed: false };
+            }
+            record.has_failed |= activity.is_unanswered();
         }
+
         let is_prompt = now.since(activity.asked_at).as_nanos() < self.timeout.as_nanos() / 2;
         if activity.error.is_none() && is_prompt {
             client.survivor.hung = client.survivor.hung.or(suspect);
@@ -130,7 +145,8 @@ impl Servers {
 
     /// Makes room for a new process. The present one is frozen if it may be broken, and is otherwise killed.
     pub(super) fn replace_process(&mut self, index: usize, now: Time) {
-        let Some(activity) = self.activity_of(index) else { return };
+        let Some(process) = &self.clients[index].process else { return };
+        let activity = process.activity;
         if self.clients[index].survivor.late_until.is_some() {
             return;
         }
@@ -143,9 +159,9 @@ impl Servers {
         });
         let has_reason = self.deployment.clients.must_recover
             || activity.error.is_some()
-            || activity.failed_type.is_some()
+            || process.types.0.values().any(|record| record.has_failed)
             || has_lost_server;
-        if has_reason && self.is_unproven(activity, now) && self.clients[index].survivor.frozen.is_none() {
+        if has_reason && self.is_unproven(process, now) && self.clients[index].survivor.frozen.is_none() {
             let client = &mut self.clients[index];
             client.survivor.frozen = client.process.take();
         } else {
@@ -156,8 +172,9 @@ impl Servers {
     /// Replaces the processes whose latest request has failed, so that a broken client is not taken for a broken server.
     pub(super) fn replace_failed_processes(&mut self, now: Time) {
         for index in 0..self.clients.len() {
-            let Some(activity) = self.activity_of(index) else { continue };
-            let is_refused_survivor = activity.error.is_some() && self.is_unproven(activity, now);
+            let Some(process) = &self.clients[index].process else { continue };
+            let activity = process.activity;
+            let is_refused_survivor = activity.error.is_some() && self.is_unproven(process, now);
             if !self.has_clients_on_nodes() && (activity.is_unanswered() || is_refused_survivor) {
                 self.replace_process(index, now);
             }
@@ -188,10 +205,6 @@ impl Servers {
         }
     }
 
-    pub(super) fn has_frozen_clients(&self) -> bool {
-        self.clients.iter().any(|client| client.survivor.frozen.is_some())
-    }
-
     /// Kills the frozen processes, which closes their connections.
     pub(super) fn release_frozen(&mut self, now: Time) {
         for index in 0..self.clients.len() {
@@ -220,7 +233,7 @@ impl Servers {
             self.clients[index].survivor.suspect = None;
         }
         if is_survivor && self.deployment.clients.must_recover {
-            return self.await_late_response(index, now + LATE_RESPONSE_TIME);
+            return self.await_late_response(index, now + self.patience.limit);
         }
         // A process that has sent packets may only have been waiting for the server.
         let was_delayed = self.list_faults_between(activity.asked_at, now).any(|fault| {
@@ -264,8 +277,8 @@ impl Servers {
             self.list_faults_between(Time::ZERO, now).map(|fault| fault.period(self.storm_end).1).max();
         match healed {
             Some(Time::MAX) => {}
-            Some(healed) if now < healed + LATE_RESPONSE_TIME => {
-                return self.await_late_response(index, healed + LATE_RESPONSE_TIME);
+            Some(healed) if now < healed + self.patience.limit => {
+                return self.await_late_response(index, healed + self.patience.limit);
             }
             Some(_) | None => self.suspect_process(index),
         }

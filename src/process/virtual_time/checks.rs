@@ -1,16 +1,21 @@
-//! The last steps of a run of servers: its final requests, its checks, and the probes that follow them.
+//! The last steps of a run of servers: its final requests, and the examination by checks and probes that follows.
 
 use rumormill_core::internal::{EndedCluster, PastFaults, ProblemKind, Recovery, WarningKind, WarningTopic};
 
-use super::nodes::{CheckFailure, CheckProgress, SharedRunState, Warnings};
+use super::nodes::{SharedRunState, Warnings};
+use super::patience::Patience;
+use super::single_run::SingleRun;
 use crate::base::id::{ClientId, NodeId, NodeSet, abbreviate_nodes};
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use crate::deployment::{Deployment, REQUESTS, RoleId};
-use crate::process::system::System;
+use crate::process::erased_workload::Grace;
+use crate::process::violations::is_caused_by_node;
 use crate::process::{Body, ErasedWorkload, ExternalNode};
+use crate::run::Protocol as _;
 use crate::scenario::Scenario;
-use crate::sim::Setup;
-use crate::workload::{Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::{Digest, Setup};
+use crate::workload::{Entry, Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
 
 /// Maximum number of further nodes that get the requests of checks. Each follower that refuses uses up some of the time for recovery.
 const MAX_FURTHER_READERS: usize = 8;
@@ -53,71 +58,160 @@ pub(super) fn aim_final_requests(
     }
 }
 
+/// A cluster of programs that takes further requests.
+pub(crate) type Cluster<'a> = dyn EndedCluster<Body, Body> + 'a;
+
 /// A run whose final requests have ended.
 pub(crate) struct EndedRun<'a> {
+    pub(super) inputs: &'a SingleRun<'a>,
     pub(crate) scenario: &'a Scenario,
-    pub(super) system: &'a System,
     pub(crate) judge: &'a dyn ErasedWorkload,
-    pub(crate) past: &'a PastFaults,
+    pub(crate) past: PastFaults,
+    /// The faults with which a scenario repeats the run.
+    pub(super) listed_faults: Vec<Fault>,
+    pub(crate) grace: Grace,
     /// The verdict of the workload's judge.
-    pub(super) judged: Verdict,
+    pub(crate) judged: Verdict,
     pub(super) state: &'a SharedRunState,
 }
 
-/// Why the checks or the probes of a run end early.
-pub(crate) enum CheckError {
-    Failed(Box<CheckFailure>),
-    /// The simulation cannot go on.
-    Stopped,
+/// What a check or a probe has found.
+pub(crate) struct CheckFailure {
+    pub(crate) problem: Problem,
+    /// What tells this failure from others of its kind, and is the same in each run that has it. It may be empty.
+    pub(crate) identity: String,
+    /// The positions in the history of the operations that prove it.
+    pub(crate) cited: Vec<usize>,
+    pub(crate) nodes: Vec<NodeId>,
+    pub(crate) outlook: Outlook,
 }
 
-/// Asks servers and clients whether they still work. Only `servers` can, which some platforms lack.
-pub(crate) trait Probes {
-    /// Returns a warning for each part of the system whose recovery stays in doubt.
-    fn probe(
+/// Whether more time could turn a failure into a pass.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outlook {
+    /// It could not, as for a record that is there twice.
+    Final,
+    /// A listing lacks the effect of a write, which may still come.
+    Lagging,
+    /// Only the author of the check knows.
+    Open,
+}
+
+/// A failure, with the time and the digest of the run when it was seen.
+pub(crate) struct TimedFailure {
+    pub(crate) failure: CheckFailure,
+    pub(crate) at: Time,
+    pub(crate) digest: Option<Digest>,
+}
+
+/// The result of the checks and the probes of a run.
+#[derive(Default)]
+pub(crate) struct Examination {
+    pub(crate) failures: Vec<TimedFailure>,
+    /// A warning for each part of the system whose recovery stays in doubt.
+    pub(crate) doubts: Warnings,
+    /// Whether the simulation could not go on.
+    pub(crate) is_cut_short: bool,
+}
+
+/// The requests with which a run without faults shows what its nodes do at its end.
+pub(crate) struct ControlPlan {
+    pub(crate) request_types: Vec<String>,
+    /// Maximum number of times that each node gets a request of each type.
+    pub(crate) repeat_count: usize,
+}
+
+/// The history of such a run.
+pub(crate) struct ControlHistory {
+    pub(crate) run: Vec<Entry<Body, Body>>,
+    pub(crate) probes: Vec<Entry<Body, Body>>,
+}
+
+/// The questions to servers whose run has ended. Only `servers` can ask them, which some platforms lack.
+pub(crate) trait Examine {
+    /// Runs the user's checks, and then the probes.
+    fn examine(&self, run: &EndedRun<'_>, cluster: &mut Cluster<'_>) -> Examination;
+
+    /// Sends the requests of the plan, and judges nothing.
+    fn follow_plan(
         &self,
         run: &EndedRun<'_>,
-        cluster: &mut dyn EndedCluster<Body, Body>,
-    ) -> Result<Warnings, CheckError>;
+        cluster: &mut Cluster<'_>,
+        plan: &ControlPlan,
+    ) -> ControlHistory;
+
+    /// Runs each check once, but not before `start`. Returns the names of those that pass.
+    fn list_passing_checks(&self, run: &EndedRun<'_>, cluster: &mut Cluster<'_>, start: Time) -> Vec<String>;
 }
 
-impl From<CheckFailure> for CheckError {
-    fn from(failure: CheckFailure) -> CheckError {
-        CheckError::Failed(Box::new(failure))
+impl TimedFailure {
+    pub(crate) fn now(failure: CheckFailure, cluster: &Cluster<'_>) -> TimedFailure {
+        TimedFailure { failure, at: cluster.now(), digest: cluster.digest() }
     }
 }
 
 impl EndedRun<'_> {
     /// Runs the workload's check of recovery. For servers, the user's checks and the probes follow.
-    pub(super) fn check(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Recovery {
-        let mut recovery = self.judge.check_recovery(self.scenario, self.past, cluster);
-        let Some(deployment) = self.system.deployment() else { return recovery };
-        if recovery.has_failed() {
+    pub(super) fn check(&self, cluster: &mut Cluster<'_>) -> Recovery {
+        let mut recovery = match self.judged {
+            Verdict::Fail => Recovery::default(),
+            Verdict::Pass | Verdict::Unknown => self.judge.check_recovery(self.scenario, &self.past, cluster),
+        };
+        let Some(deployment) = self.inputs.system().deployment() else { return recovery };
+        if recovery.list_problems().iter().any(is_silence) {
             return recovery;
         }
 
-        let result = (self.await_restarted_servers(deployment, cluster))
-            .and_then(|()| self.run_checks(cluster))
-            .and_then(|()| self.run_probes(cluster));
-        match result {
-            Ok(doubts) if doubts.is_empty() => {}
-            Ok(doubts) => {
-                recovery.withdraw_success();
-                self.state.lock().run().check_warnings.extend(doubts);
-            }
-            Err(CheckError::Failed(failure)) => self.record_failure(*failure, cluster, &mut recovery),
-            Err(CheckError::Stopped) => {
-                recovery.withdraw_success();
-                recovery.warning =
-                    Some(describe_omission("the end of the system's checks, which take too many events"));
-            }
+        let mut examination = self.examine(deployment, cluster);
+        if self.judged == Verdict::Fail || recovery.has_failed() {
+            // A check that cannot decide adds nothing to a failure.
+            examination.failures.retain(|timed| is_caused_by_node(&timed.failure.problem));
         }
+        if !examination.doubts.is_empty() || examination.is_cut_short {
+            recovery.withdraw_success();
+        }
+        if examination.is_cut_short {
+            recovery.warning =
+                Some(describe_omission("the end of the system's checks, which take too many events"));
+        }
+        self.state.lock().run().check_warnings.extend(examination.doubts);
+        self.record_failures(examination.failures, cluster, &mut recovery);
+
         if deployment.checks.is_empty() && self.scenario.workload.name == REQUESTS {
             recovery.warning.get_or_insert(describe_omission(
                 "the responses and the data; add [checks] to the system file",
             ));
         }
         recovery
+    }
+
+    pub(crate) fn has_faults(&self) -> bool {
+        !self.past.faults.is_empty() || self.past.has_deviations
+    }
+
+    /// Runs the same requests without faults, and then follows the plan. Returns `None` if that run ends early.
+    pub(crate) fn run_control(&self, plan: &ControlPlan) -> Option<ControlHistory> {
+        let mut scenario = self.to_plain_scenario();
+        scenario.faults.retain(|fault| matches!(fault.fault, FaultKind::Join(_)));
+        scenario.deviations.clear();
+        self.inputs.run_beside(&scenario, self.state, &|examiner, run, cluster| {
+            examiner.follow_plan(run, cluster, plan)
+        })
+    }
+
+    /// Repeats the run with checks that begin only at `start`. Returns the names of those that pass.
+    pub(crate) fn run_with_late_checks(&self, start: Time) -> Vec<String> {
+        let passing =
+            self.inputs.run_beside(&self.to_plain_scenario(), self.state, &|examiner, run, cluster| {
+                examiner.list_passing_checks(run, cluster, start)
+            });
+        passing.unwrap_or_default()
+    }
+
+    /// Returns the scenario with the requests and the faults of this run written out.
+    fn to_plain_scenario(&self) -> Scenario {
+        let resolved = self.inputs.protocol.resolve(self.scenario).unwrap_or_else(|| self.scenario.clone());
+        Scenario { faults: self.listed_faults.clone(), nemesis: None, ..resolved }
     }
 
     /// Returns whether a correct role may never serve again, given what has happened to it.
@@ -134,66 +228,83 @@ impl EndedRun<'_> {
         earlier.chain([own]).any(|role| self.excuses_role(role, deployment))
     }
 
-    /// Fails if a restarted server neither gets ready nor has served, because a check would then fail for a misleading reason.
-    fn await_restarted_servers(
-        &self,
-        deployment: &Deployment,
-        cluster: &mut dyn EndedCluster<Body, Body>,
-    ) -> Result<(), CheckError> {
-        let mut nodes = cluster.await_nodes().ok_or(CheckError::Stopped)?;
+    fn examine(&self, deployment: &Deployment, cluster: &mut Cluster<'_>) -> Examination {
+        let Some(mut unready) = cluster.await_nodes() else {
+            return Examination { is_cut_short: true, ..Examination::default() };
+        };
         // A workload looks only at the role that serves it, and only if it has requests.
         let served: Vec<NodeId> = (cluster.history().iter())
             .filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
             .map(|entry| entry.node)
             .collect();
-        nodes.retain(|node| !served.contains(node) && !self.may_stay_unready(*node, deployment));
-        if nodes.is_empty() {
-            return Ok(());
+        unready.retain(|node| !served.contains(node) && !self.may_stay_unready(*node, deployment));
+
+        // Without one of its servers, a check would fail for a misleading reason.
+        if !unready.is_empty() {
+            let text = format!(
+                "after the faults, {} did not get ready again. {}",
+                abbreviate_nodes(&unready),
+                Patience::of(deployment, self.scenario).advise_on_recovery()
+            );
+            let failure = CheckFailure {
+                problem: Problem::new(ProblemKind::Silent, text),
+                identity: String::new(),
+                cited: Vec::new(),
+                nodes: unready,
+                outlook: Outlook::Final,
+            };
+            return Examination {
+                failures: vec![TimedFailure::now(failure, cluster)],
+                ..Examination::default()
+            };
         }
-        let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&nodes));
-        let problem = Problem::new(ProblemKind::Silent, text);
-        Err(CheckFailure { problem, identity: String::new(), cited: Vec::new(), nodes }.into())
+        self.state.examiner.as_ref().map(|examiner| examiner.examine(self, cluster)).unwrap_or_default()
     }
 
-    /// Runs the user's checks until one fails.
-    fn run_checks(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Result<(), CheckError> {
-        loop {
-            let progress = self.state.lock().advance_checks(&cluster.history(), cluster.now());
-            match progress {
-                CheckProgress::Waits(time) => cluster.run_until(time).ok_or(CheckError::Stopped)?,
-                CheckProgress::Passed => return Ok(()),
-                CheckProgress::Failed(failure) => return Err(failure.into()),
-            }
-        }
-    }
-
-    /// Probes a system that would otherwise pass.
-    fn run_probes(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Result<Warnings, CheckError> {
-        match &self.state.probes {
-            Some(probes) if self.judged == Verdict::Pass => probes.probe(self, cluster),
-            Some(_) | None => Ok(Warnings::new()),
-        }
-    }
-
-    fn record_failure(
+    /// Makes the failures a part of the run. It ends with the last of them, and so lacks the time in which an
+    /// answer has only stayed the same.
+    fn record_failures(
         &self,
-        failure: CheckFailure,
-        cluster: &dyn EndedCluster<Body, Body>,
+        mut failures: Vec<TimedFailure>,
+        cluster: &Cluster<'_>,
         recovery: &mut Recovery,
     ) {
-        let CheckFailure { problem, identity, cited, nodes } = failure;
-        let mut evidence = self.judge.cite(&cluster.history(), &cited, nodes, cluster.now());
+        let Some(&TimedFailure { at: ended, digest, .. }) = failures.iter().max_by_key(|timed| timed.at)
+        else {
+            return;
+        };
+        // The first problem of a run gives it its title.
+        failures.sort_by_key(|timed| !is_caused_by_node(&timed.failure.problem));
+        let problems = failures.into_iter().map(|timed| self.to_problem(timed, cluster)).collect();
+        recovery.add_certain(problems, ended, digest);
+    }
+
+    fn to_problem(&self, timed: TimedFailure, cluster: &Cluster<'_>) -> (Problem, Evidence) {
+        let CheckFailure { problem, identity, cited, nodes, .. } = timed.failure;
+        let history = cluster.history();
+        let known_count = history.partition_point(|entry| entry.invoked.at <= timed.at);
+        let mut evidence = self.judge.cite(&history[..known_count], &cited, nodes, timed.at);
         // Unless a final request shows the problem, anything that has happened before the check may have caused it.
         if !evidence.operations.iter().any(|operation| operation.is_final) {
-            evidence.certain_at = cluster.now();
+            evidence.certain_at = timed.at;
         }
         let numbers = cluster.operation_indices();
         for operation in &mut evidence.operations {
             operation.index = numbers[operation.index];
         }
+
         self.state.lock().run().incidents.set_identity(&problem.kind, identity);
-        recovery.stop_at(cluster.now(), vec![(problem, evidence)]);
+        (problem, evidence)
     }
+}
+
+/// Returns whether a problem is that answers are missing. Checks would then only show its consequences.
+pub(super) fn is_silence(problem: &Problem) -> bool {
+    use ProblemKind::{NoFinalAnswer, NoFinalWrite, NoMemberList, NothingWasAnswered, Silent};
+    matches!(
+        ProblemKind::of(problem),
+        Some(Silent | NoFinalAnswer | NoFinalWrite | NoMemberList | NothingWasAnswered)
+    )
 }
 
 fn describe_omission(words: &str) -> (String, WarningKind) {

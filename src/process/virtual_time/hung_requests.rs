@@ -1,7 +1,8 @@
 //! Finds in a history the point from which a node has stopped answering. This module knows no threads.
 
-use rumormill_core::internal::{MIN_HANG, ProblemKind};
+use rumormill_core::internal::MIN_HANG;
 
+use super::checks::is_silence;
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -54,7 +55,5 @@ pub(super) fn may_have_been_refused(entry: &Entry<Body, Body>) -> bool {
 
 /// Returns whether the first problem of a run is that answers are missing.
 pub(super) fn fails_by_silence(summary: &Summary) -> bool {
-    use ProblemKind::{NoFinalAnswer, NoFinalWrite, NoMemberList, NothingWasAnswered, Silent};
-    let kind = summary.problems.first().and_then(ProblemKind::of);
-    matches!(kind, Some(Silent | NoFinalAnswer | NoFinalWrite | NoMemberList | NothingWasAnswered))
+    summary.problems.first().is_some_and(is_silence)
 }

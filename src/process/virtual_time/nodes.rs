@@ -12,7 +12,7 @@ use rumormill_core::internal::{
 use serde::{Deserialize, Serialize};
 
 use super::StartError;
-use super::checks::Probes;
+use super::checks::Examine;
 use super::run_state::RunState;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput, StepResult};
 use crate::base::id::{Members, NodeId};
@@ -27,24 +27,6 @@ use crate::workload::{Entry, Problem, Verdict};
 
 /// Texts for the report, each with the kind by which it groups them.
 pub(crate) type Warnings = Vec<(String, WarningKind)>;
-
-/// How far the user's checks have got.
-pub(crate) enum CheckProgress {
-    /// The simulation must run until this time.
-    Waits(Time),
-    Passed,
-    Failed(CheckFailure),
-}
-
-/// What a check or a probe has found.
-pub(crate) struct CheckFailure {
-    pub(crate) problem: Problem,
-    /// What tells this failure from others of its kind, and is the same in each run that has it. It may be empty.
-    pub(crate) identity: String,
-    /// The positions in the history of the operations that prove it.
-    pub(crate) cited: Vec<usize>,
-    pub(crate) nodes: Vec<NodeId>,
-}
 
 /// All nodes of a run: programs that speak JSON (`message_nodes`), or servers with their clients (`servers`).
 pub(crate) trait Nodes: Send {
@@ -90,11 +72,6 @@ pub(crate) trait Nodes: Send {
     /// Returns the indices of the `listed` faults that the simulator leaves to the nodes, and that have had no effect.
     fn list_untouched_faults(&self, _listed: &[Fault]) -> Vec<usize> {
         Vec::new()
-    }
-
-    /// Begins or follows the user's checks of a run that has ended with this history.
-    fn advance_checks(&mut self, _history: &[Entry<Body, Body>], _now: Time) -> CheckProgress {
-        CheckProgress::Passed
     }
 
     /// Returns the warnings about client programs, with their kinds.
@@ -232,7 +209,7 @@ pub struct SharedRunState {
     #[serde(skip)]
     pub(crate) client_hosts: Option<Arc<dyn ClientHosts<ExternalNode> + Send + Sync>>,
     #[serde(skip)]
-    pub(crate) probes: Option<Arc<dyn Probes + Send + Sync>>,
+    pub(crate) examiner: Option<Arc<dyn Examine + Send + Sync>>,
 }
 
 /// Problems, warnings and stderr excerpts from the programs of a run.

@@ -39,6 +39,10 @@ const MAX_READ_BYTES: usize = 16_000_000;
 /// Maximum number of clients with `--client`.
 const MAX_CLIENT_PROGRAMS: u32 = 1_000;
 
+/// The workloads whose writes only add to the state, which each node reads once at the end.
+pub(super) const GROWING_WORKLOADS: [&str; 4] =
+    [GSet::NAME, Broadcast::NAME, GCounter::NAME, PnCounter::NAME];
+
 /// A protocol whose nodes are processes of an external program.
 pub(super) struct ExternalProtocol {
     pub(super) pool: &'static ProgramPool,
@@ -61,7 +65,7 @@ impl Protocol for ExternalProtocol {
         check_fault_needs(&scenario, document, |need| is_met(need, &self.pool.system))?;
         match &self.pool.system.disk {
             None => scenario.reject_disks(document)?,
-            Some(disk) if disk.grace.is_some() => check_grace(&scenario)?,
+            Some(disk) if disk.grace.is_some() => check_grace(&scenario, &self.pool.system)?,
             Some(_) => {}
         }
         if let Some(text) = size_error(&self.judge.value_sizes(&scenario), MAX_READ_BYTES) {
@@ -183,18 +187,24 @@ fn check_clients(scenario: &Scenario, system: &System, document: &Document) -> R
     Err(document.locate_error(error))
 }
 
-/// Rejects `--grace` for a workload in which the loss of a write also changes the results of other requests.
-fn check_grace(scenario: &Scenario) -> Result<(), ScenarioError> {
-    let (workloads, name) =
-        ([GSet::NAME, Broadcast::NAME, GCounter::NAME, PnCounter::NAME], &scenario.workload.name);
-    if workloads.contains(&name.as_str()) {
+/// Rejects `grace` for a workload in which the loss of a write also changes the results of other requests.
+fn check_grace(scenario: &Scenario, system: &System) -> Result<(), ScenarioError> {
+    let name = &scenario.workload.name;
+    let file = system.file();
+    if GROWING_WORKLOADS.contains(&name.as_str())
+        || (name == REQUESTS && file.is_some_and(|file| file.has_check_of_writes()))
+    {
         return Ok(());
     }
+
     let text = format!(
-        "the judge of {name} cannot forgive a lost write; remove the option, or use one of {}",
-        workloads.join(", ")
+        "the judge of {name} cannot forgive a lost write; remove the setting, or use a check with `once_in` or one of {}",
+        GROWING_WORKLOADS.join(", ")
     );
-    Err(ScenarioError::at("", text).with_position("--grace"))
+    Err(match file.filter(|file| file.grace.is_some()).and_then(|file| file.file.as_ref()) {
+        Some(file) => file.locate(ScenarioError::at("grace", text)),
+        None => ScenarioError::at("", text).with_position("--grace"),
+    })
 }
 
 /// Rejects bounds on figures that need events from built-in nodes. External programs do not report these events.

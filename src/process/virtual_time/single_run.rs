@@ -2,25 +2,28 @@
 //!
 //! The steps only collect findings. The module `verdict` decides what they mean together.
 
+use std::cell::Cell;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, Steering,
-    WithoutLogs, add_warnings, aimed_hits, check_simulation, excuse_refusals, list_faults, run_with_guard,
-    set_disk_counters, stop_evidence, with_driver, with_next_observer, with_reactor,
+    Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
+    Steering, WithoutLogs, add_warnings, aimed_hits, check_simulation, excuse_refusals, list_faults,
+    run_with_guard, set_disk_counters, stop_evidence, with_driver, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
 use super::SpawnMode;
-use super::checks::{EndedRun, aim_final_requests};
+use super::checks::{Cluster, EndedRun, Examine, aim_final_requests};
 use super::hung_requests::fails_by_silence;
 use super::inspected_run::{self, InspectionFeed};
+use super::late_reads::{LatePass, read_again};
 use super::message_nodes::MessageNodes;
 use super::nodes::{FaultFeed, ProgramDiagnostics, SharedRunState, Warnings};
+use super::patience::Patience;
 use super::run_state::RunState;
-use super::scenarios::ExternalProtocol;
+use super::scenarios::{ExternalProtocol, GROWING_WORKLOADS};
 use super::storm::MessageStormLimit;
 use super::verdict::Findings;
 use crate::base::id::{Members, NodeId};
@@ -64,6 +67,7 @@ pub(super) struct Extras<'a> {
 }
 
 /// The inputs of a run.
+#[derive(Clone, Copy)]
 pub(super) struct SingleRun<'a> {
     pub(super) protocol: &'a ExternalProtocol,
     pub(super) scenario: &'a Scenario,
@@ -142,7 +146,7 @@ impl SingleRun<'_> {
         let injection_points = self.list_injection_points(&mut sim);
 
         let (mut summary, mut warnings) = self.judge_history(&sim, &run);
-        let recovery = self.check_recovery(&mut sim, &mut run, summary.verdict, &mut warnings);
+        let recovery = self.check_recovery(&mut sim, &mut run, &mut summary, &mut warnings);
         let may_hang = fails_by_silence(&summary) || recovery.has_failed();
         let hang = if may_hang { run.state.find_hang(sim.history(), sim.now()) } else { None };
         self.finish_inspection(&mut sim, &mut run);
@@ -170,7 +174,38 @@ impl SingleRun<'_> {
         RunResult { summary, injection_points, shortage: shortage::take().or(shortage) }
     }
 
-    fn system(&self) -> &'static System {
+    /// Runs another scenario while this run waits, and then lets `action` ask its servers. Returns `None` if that
+    /// run ends early. `own_state` is that of this run.
+    pub(super) fn run_beside<T>(
+        &self,
+        scenario: &Scenario,
+        own_state: &SharedRunState,
+        action: &dyn Fn(&dyn Examine, &EndedRun<'_>, &mut Cluster<'_>) -> T,
+    ) -> Option<T> {
+        let is_abandoned = self.extras.steering.and_then(|steering| steering.is_abandoned.clone());
+        let steering = Steering { is_abandoned, ..Steering::default() };
+        let extras = Extras { steering: Some(&steering), ..Extras::default() };
+        let other = SingleRun { scenario, extras, ..*self };
+        let (mut sim, mut run) = other.simulate(other.begin(), None, None);
+
+        let result = Cell::new(None);
+        if other.is_complete(&run) {
+            other.continue_run(&mut sim, &mut run, Verdict::Pass, &|ended, cluster| {
+                if let Some(examiner) = &ended.state.examiner
+                    && cluster.await_nodes().is_some()
+                {
+                    result.set(Some(action(&**examiner, ended, cluster)));
+                }
+                Recovery::default()
+            });
+        }
+        if let Some(shortage) = run.state.finish().shortage {
+            own_state.lock().run().shortage.get_or_insert(shortage);
+        }
+        result.into_inner()
+    }
+
+    pub(super) fn system(&self) -> &'static System {
         &self.protocol.pool.system
     }
 
@@ -291,22 +326,11 @@ impl SingleRun<'_> {
 
     /// Returns what the workload's judge says about the history, with the figures of the run, and the warnings about its clients.
     fn judge_history(&self, sim: &Simulation<'_>, run: &Simulated) -> (Summary, Warnings) {
-        let ListedFaults { faults, cut_by, untouched: mut untouched_faults } =
+        let ListedFaults { faults, untouched: mut untouched_faults, .. } =
             list_faults(sim, run.planned_count);
         untouched_faults.extend(run.state.lock().list_untouched_faults(&faults));
         untouched_faults.extend(run.state.lock().machines().list_untouched_faults(&faults));
-        untouched_faults.sort_unstable();
-        let observed = Observed {
-            history: sim.history().to_vec(),
-            counters: sim.counters(),
-            ended: sim.now(),
-            members: run.list_served_members(),
-            cut_by,
-            faults,
-            wipes: run.list_wipes(sim),
-            observations: Observations::from_recording(&run.recording),
-            crashes: run.list_outages_with_disk(sim).to_vec(),
-        };
+        let grace = self.grace(sim, run.storm_end);
         let mut summary = Summary {
             storm_end: run.storm_end,
             settled: run.settled,
@@ -314,7 +338,7 @@ impl SingleRun<'_> {
             missed: sim.missed_deviations(),
             aimed_hits: aimed_hits(sim),
             disk: sim.disk_counters(),
-            ..self.protocol.judge.judge_with_grace(self.scenario, observed, &self.grace(sim, run.storm_end))
+            ..self.protocol.judge.judge_with_grace(self.scenario, run.observe(sim), &grace)
         };
 
         untouched_faults.sort_unstable();
@@ -335,17 +359,92 @@ impl SingleRun<'_> {
         (summary, warnings)
     }
 
-    /// Lets a run that has not failed go on, to see whether its cluster has recovered. Updates the warnings about its clients.
+    /// Lets a run go on, to see whether its cluster has recovered. Updates the warnings about its clients.
+    ///
+    /// A system also goes on after its judge has failed it, since its checks may find something else.
     fn check_recovery(
         &self,
         sim: &mut Simulation<'_>,
         run: &mut Simulated,
-        judged: Verdict,
+        summary: &mut Summary,
         warnings: &mut Warnings,
     ) -> Recovery {
-        if !self.is_complete(run) || judged == Verdict::Fail {
+        let has_checks_left = self.system().deployment().is_some() && !fails_by_silence(summary);
+        if !self.is_complete(run) || (summary.verdict == Verdict::Fail && !has_checks_left) {
             return Recovery::default();
         }
+
+        let mut recovery = self.judge_late_reads(sim, run, summary, warnings);
+        if !recovery.has_failed() {
+            recovery = self.continue_run(sim, run, summary.verdict, &|ended, cluster| ended.check(cluster));
+        }
+        if recovery.has_failed() && summary.verdict != Verdict::Fail {
+            *warnings = run.state.lock().explain_clients(sim.history(), sim.now());
+        }
+        warnings.append(&mut run.state.lock().run().check_warnings);
+        warnings.extend(recovery.warning.take());
+        recovery
+    }
+
+    /// Gives a system more time if its final reads are wrong, unless the user has chosen that time. Returns the
+    /// failures of programs in that time.
+    fn judge_late_reads(
+        &self,
+        sim: &mut Simulation<'_>,
+        run: &mut Simulated,
+        summary: &mut Summary,
+        warnings: &mut Warnings,
+    ) -> Recovery {
+        let Some(deployment) = self.system().deployment() else { return Recovery::default() };
+        let patience = Patience::of(deployment, self.scenario);
+        let may_catch_up = GROWING_WORKLOADS.contains(&self.scenario.workload.name.as_str());
+        if summary.verdict != Verdict::Fail || !may_catch_up || patience.is_settle_chosen() {
+            return Recovery::default();
+        }
+
+        let observed = run.observe(sim);
+        let late_pass = Cell::new(None);
+        let recovery = self.continue_run(sim, run, Verdict::Fail, &|ended, cluster| {
+            let judge = |history| {
+                ended.judge.judge_with_grace(
+                    self.scenario,
+                    Observed { history, ..observed.clone() },
+                    &ended.grace,
+                )
+            };
+            late_pass.set(read_again(cluster, summary, self.scenario, patience, &judge));
+            Recovery::default()
+        });
+
+        if let Some(LatePass { summary: judged, warning }) = late_pass.into_inner() {
+            *summary = Summary {
+                storm_end: summary.storm_end,
+                settled: summary.settled,
+                digest: summary.digest,
+                missed: std::mem::take(&mut summary.missed),
+                aimed_hits: std::mem::take(&mut summary.aimed_hits),
+                disk: summary.disk,
+                untouched: std::mem::take(&mut summary.untouched),
+                ..judged
+            };
+            warnings.push(warning);
+        }
+        recovery
+    }
+
+    /// Lets `check` send further requests to a run that has ended, until a program fails.
+    fn continue_run(
+        &self,
+        sim: &mut Simulation<'_>,
+        run: &mut Simulated,
+        judged: Verdict,
+        check: &dyn Fn(&EndedRun<'_>, &mut Cluster<'_>) -> Recovery,
+    ) -> Recovery {
+        let limit = self.system().deployment().map(|deployment| {
+            let patience = Patience::of(deployment, self.scenario);
+            let deadline = run.storm_end + self.scenario.settle + patience.limit;
+            RecoveryLimit { deadline, advice: patience.advise_on_recovery() }
+        });
         let past = PastFaults {
             members: run.list_served_members(),
             faults: sim.faults().to_vec(),
@@ -353,27 +452,23 @@ impl SingleRun<'_> {
             storm_end: run.storm_end,
             has_deviations: run.has_deviations,
             has_client_programs: self.system().has_client_programs(),
+            limit,
         };
-        let Simulated { state, guard, .. } = run;
         let ended = EndedRun {
+            inputs: self,
             scenario: self.scenario,
-            system: self.system(),
             judge: self.protocol.judge,
-            past: &past,
+            past,
+            listed_faults: list_faults(sim, run.planned_count).faults,
+            grace: self.grace(sim, run.storm_end),
             judged,
-            state,
+            state: &run.state,
         };
-        let mut find_stop =
-            |sim: &Simulation<'_>| state.first_violation().or_else(|| guard.find_reason_to_stop(sim));
-        let mut recovery = state
-            .check_recovery(|| check_simulation(sim, Some(&mut find_stop), &|cluster| ended.check(cluster)));
 
-        if recovery.has_failed() {
-            *warnings = state.lock().explain_clients(sim.history(), sim.now());
-        }
-        warnings.append(&mut state.lock().run().check_warnings);
-        warnings.extend(recovery.warning.take());
-        recovery
+        let mut find_stop =
+            |sim: &Simulation<'_>| run.state.first_violation().or_else(|| run.guard.find_reason_to_stop(sim));
+        run.state
+            .check_recovery(|| check_simulation(sim, Some(&mut find_stop), &|cluster| check(&ended, cluster)))
     }
 
     /// Lets the command of `--exec` end, if there is one, and hands its results to the pool.
@@ -450,6 +545,22 @@ impl SingleRun<'_> {
 }
 
 impl Simulated {
+    /// Returns what a judge needs to know.
+    fn observe(&self, sim: &Simulation<'_>) -> Observed {
+        let ListedFaults { faults, cut_by, .. } = list_faults(sim, self.planned_count);
+        Observed {
+            history: sim.history().to_vec(),
+            counters: sim.counters(),
+            ended: sim.now(),
+            members: self.list_served_members(),
+            cut_by,
+            faults,
+            wipes: self.list_wipes(sim),
+            observations: Observations::from_recording(&self.recording),
+            crashes: self.list_outages_with_disk(sim).to_vec(),
+        }
+    }
+
     /// Returns the members that the workload may ask and judge.
     fn list_served_members(&self) -> Members {
         self.state.lock().list_served_members().unwrap_or_else(|| self.members.clone())

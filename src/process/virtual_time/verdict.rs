@@ -23,7 +23,7 @@ pub(super) struct Findings<'a> {
 impl Findings<'_> {
     /// Gives the judge's summary the verdict and the problems of the whole run. Returns warnings about the nodes that it leaves out.
     ///
-    /// The first of these that has a problem decides, because it may have caused the others: the programs, the recovery, the history, and
+    /// The first of these that has a problem decides, because it may have caused the others: the programs, the history, the recovery, and
     /// the final answers.
     pub(super) fn decide(self, summary: &mut Summary, scenario: &Scenario) -> Warnings {
         let Findings { abort_reason, mut violations, recovery, has_unfinished_checks } = self;
@@ -34,13 +34,16 @@ impl Findings<'_> {
             violations.dedup();
         }
 
+        let judged_count = if summary.verdict == Verdict::Fail { summary.problems.len() } else { 0 };
         summary.verdict = match summary.verdict {
             _ if !violations.is_empty() => to_verdict(&violations),
+            Verdict::Fail => Verdict::Fail,
             _ if recovery.has_failed() => to_verdict(&recovery.list_problems()),
             Verdict::Pass if has_unfinished_checks => Verdict::Unknown,
             judged => judged,
         };
         recovery.list_findings(summary);
+        summary.problems.rotate_right(judged_count);
         list_violations(summary, violations);
         require_final_answers(summary, scenario)
     }

@@ -112,8 +112,7 @@ impl Report<'_> {
         if faults.len() > sentence::MAX_DESCRIBED_FAULTS {
             facts.push(sentence::describe_faults(&faults));
         } else {
-            let describe =
-                |(fault, _): &(&Fault, _)| storm::describe_fault_in_words(fault, self.summary.storm_end);
+            let describe = |(fault, _): &(&Fault, _)| storm::describe_fault_in_words(fault, self.summary);
             facts.extend(faults.iter().map(describe));
         }
         if let count @ 1.. = self.scenario.deviations.len().saturating_sub(self.summary.missed.len()) {

@@ -29,13 +29,10 @@ fn a_client_may_recover_slowly_or_exit() {
 }
 
 #[test]
-fn a_check_that_fails_beside_a_frozen_client_runs_once_more() {
-    let check = "second = 'test -e tried || { touch tried; echo no connection is left; exit 1; }'";
-    let Some(workspace) = system("healthy", "", 1, &format!("{OWN_LOAD}\n{check}")) else { return };
-    assert_says(
-        &run_with_kill(&workspace, "1s", "--env CLIENT=errors --verbose"),
-        2,
-        &["only in a second attempt"],
-    );
-    assert_says(&run_with_kill(&workspace, "1s", ""), 1, &["no connection is left"]);
+fn a_client_that_must_recover_must_send_each_type_again() {
+    let Some(workspace) = system("healthy", "", 1, &format!("must_recover = true\n{OWN_LOAD}")) else {
+        return;
+    };
+    let output = run_with_kill(&workspace, "1s", "--env CLIENT=refuses-writes");
+    assert_says(&output, 1, &["did not recover", "error 11"]);
 }

@@ -1,6 +1,6 @@
 //! The exact verdicts and sentences of the rule of recovery.
 
-use super::{LOAD_WITHOUT_FINAL_WRITE, LOADS, OWN_LOAD, is_clean_pass, run_with_kill, system};
+use super::{HTTP_LOAD, LOAD_WITHOUT_FINAL_WRITE, LOADS, OWN_LOAD, is_clean_pass, run_with_kill, system};
 use crate::program::assert_says;
 use crate::support::few_or_many;
 
@@ -41,11 +41,22 @@ fn writes_that_hang_for_good_fail_the_run_without_a_final_write() {
 }
 
 #[test]
-fn a_pass_does_not_claim_a_recovery_if_all_nodes_refuse_writes() {
+fn writes_that_all_nodes_refuse_only_after_a_fault_fail_the_run() {
     let Some(workspace) = system("refusing-writes", "0", 1, LOAD_WITHOUT_FINAL_WRITE) else { return };
-    let output = run_with_kill(&workspace, "2.5s", "");
-    assert_says(&output, 0, &["not checked: whether `add` works again on app0"]);
-    assert!(!output.contains("recovered"), "{output:?}");
+    assert_says(
+        &run_with_kill(&workspace, "2.5s", ""),
+        1,
+        &["app0 declined `add`, which works without faults"],
+    );
+}
+
+#[test]
+fn a_replica_that_answers_500_or_404_forever_fails_although_others_serve() {
+    let only_checked = HTTP_LOAD.replace(", 'GET /set']", "]");
+    for (behaviour, status) in [("failing-reads", "HTTP 500"), ("losing-routes", "HTTP 404")] {
+        let Some(workspace) = system(behaviour, "2", 3, &only_checked) else { return };
+        assert_says(&run_with_kill(&workspace, "1s", ""), 1, &["app2", status]);
+    }
 }
 
 #[test]

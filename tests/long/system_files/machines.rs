@@ -292,7 +292,7 @@ fn traces_and_pages_name_each_fault() {
         ("full_disk", "", "the disk of app is full"),
         ("lookups", r#", "delay": "1s""#, "DNS look-ups by app take"),
         ("kill_child", "", "a child process of app is killed"),
-        ("stop", "", "stopped with SIGTERM"),
+        ("stop", "", "stopped by a signal"),
         ("new_address", "", "moves to a new address"),
     ];
     let faults = kinds.map(|(kind, keys, _)| {

@@ -43,12 +43,26 @@ fn a_server_may_exit_only_if_its_role_says_so() {
     };
     let Some(strict) = test("count = 2") else { return };
     assert_says(&strict, 1, &["the server of job0 exited with status 3"]);
-    for (keys, starts) in [("count = 2\nmay_exit = true", 1), ("count = 2\nrestart = true", 2)] {
-        let output = test(keys).unwrap();
-        assert_says(&output, 0, &["1 server ended with an error, first at", "job0 exited with status 3"]);
-        assert_eq!(output.stderr.matches("job0: up").count(), starts, "{output:?}");
-    }
+    let output = test("count = 2\nmay_exit = true").unwrap();
+    assert_says(&output, 0, &["1 server ended with an error, first at", "job0 exited with status 3"]);
+    assert_eq!(output.stderr.matches("job0: up").count(), 1, "{output:?}");
     assert_says(&test("may_exit = true").unwrap(), 1, &["or of a role's last server"]);
+}
+
+#[test]
+fn a_fault_excuses_only_the_crashes_that_it_could_reach() {
+    let worker = "[roles.worker]\nrun = 'echo >>starts; test $(wc -l <starts) -gt $CRASHES && sleep 1000; sleep 3; exit 1'\n\
+                  ready = 'true'\nrestart = true";
+    let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{worker}")) else { return };
+    let run_with = |node: &str, crashes: u32| {
+        let pause = format!(r#"{{"at": "0s", "for": "1ms", "fault": {{"pause": ["{node}"]}}}}"#);
+        workspace.write("s.json", format!(r#"{{"name": "s", "faults": [{pause}]}}"#));
+        run(&workspace, &format!("run s.json --set settle=8s --env CRASHES={crashes}"))
+    };
+    assert_says(&run_with("db", 1), 0, &["1 server ended with an error"]);
+    assert_says(&run_with("db", 100), 1, &["It keeps crashing, although no fault could reach it"]);
+    assert_says(&run_with("worker", 4), 0, &[]);
+    assert_says(&run_with("worker", 100), 1, &["worker did not stay up within 60 s (`patience`)"]);
 }
 
 #[test]

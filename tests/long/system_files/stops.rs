@@ -53,7 +53,7 @@ fn a_server_that_ignores_sigterm_is_killed_after_its_grace() {
 #[test]
 fn a_crash_during_the_shutdown_fails_the_run() {
     let Some(workspace) = server("sh server.sh", "kill -SEGV $$", "") else { return };
-    assert_says(&run_faults(&workspace, STOP), 1, &["SIGSEGV", "db is stopped with SIGTERM"]);
+    assert_says(&run_faults(&workspace, STOP), 1, &["SIGSEGV", "db is stopped by a signal"]);
 }
 
 #[test]

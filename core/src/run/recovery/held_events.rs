@@ -1,6 +1,9 @@
 //! Keeps the events of the check from the observers of the run, until it is known whether the check has failed.
 
+use serde::Deserialize;
+
 use crate::base::id::{Members, NodeSet};
+use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::sim::Observer;
 use crate::watch::trace::{FORMAT, Header, Tracer};
@@ -33,10 +36,22 @@ impl HeldEvents {
         self.0.as_mut().map(|tracer| tracer as &mut dyn Observer)
     }
 
-    pub(super) fn replay(self, observer: &mut dyn Observer) {
-        if let Some(trace) = self.0.and_then(|tracer| tracer.finish().ok()) {
-            // A payload that cannot be written as JSON ends the replay, as it would end a trace.
-            _ = replay_trace(trace.as_slice(), observer);
-        }
+    /// Shows the observer the events up to this time.
+    pub(super) fn replay_until(self, end: Time, observer: &mut dyn Observer) {
+        let Some(trace) = self.0.and_then(|tracer| tracer.finish().ok()) else { return };
+        let lines = Vec::from_iter(trace.split_inclusive(|byte| *byte == b'\n'));
+        let count = lines.partition_point(|line| {
+            serde_json::from_slice(line).map_or(true, |TimedLine { at_ns }| at_ns <= end.as_nanos())
+        });
+        let length: usize = lines[..count].iter().map(|line| line.len()).sum();
+
+        // A payload that cannot be written as JSON ends the replay, as it would end a trace.
+        _ = replay_trace(&trace[..length], observer);
     }
+}
+
+/// Any line of a trace but its header.
+#[derive(Deserialize)]
+struct TimedLine {
+    at_ns: u64,
 }

@@ -3,8 +3,8 @@
 //! One node that serves is enough, since followers may refuse or ignore requests. But if two nodes answer a request, followers evidently
 //! do answer. Then a node that served before, and now gives no answer at all, is dead.
 
+use super::PastFaults;
 use super::erased::{Attempt, CheckedCluster, PlannedRequest};
-use super::{PastFaults, RECOVERY_TIME};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
@@ -78,7 +78,7 @@ impl<'a> Rounds<'a> {
             cluster,
             nodes,
             base_timeout: scenario.timeout,
-            deadline: past.storm_end + scenario.settle + RECOVERY_TIME,
+            deadline: past.find_deadline(scenario),
             futile_count: 0,
             round_start: Time::ZERO,
             silent,

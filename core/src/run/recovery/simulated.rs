@@ -8,7 +8,7 @@ use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
 use crate::run::panics::{RunEnd, catch_node_panic};
 use crate::run::type_erasure::{Guard, stop_evidence};
-use crate::sim::{RunOutcome, Sim};
+use crate::sim::{Digest, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Problem, ReadOrWrite};
 
 /// Maximum number of events of a check. The `max_events` of the scenario is meant for the run alone.
@@ -34,7 +34,9 @@ pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
         (problem, evidence)
     };
     recovery.stop_at(sim.now(), Vec::from_iter(problem.map(with_evidence)));
-    recovery.digest = recovery.has_failed().then(|| sim.final_digest());
+    if recovery.has_failed() {
+        recovery.digest.get_or_insert_with(|| sim.final_digest());
+    }
     recovery
 }
 
@@ -98,6 +100,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, Response
 
     fn run_until(&mut self, end: Time) -> Option<()> {
         self.advance_to(end.max(self.now()))
+    }
+
+    fn digest(&self) -> Option<Digest> {
+        Some(self.sim.final_digest())
     }
 
     fn ask(

@@ -30,6 +30,8 @@ pub struct ProgramIncidents {
     pub passed_checks: Vec<&'static str>,
     /// The node of each exit that a fault has excused, with words for that fault, such as "a full disk".
     pub excused_exits: Vec<(NodeId, &'static str)>,
+    /// The start and the real end of each stop that lasted longer than its fault, because a server did not exit.
+    pub long_stops: Vec<(Time, Time)>,
     /// The node that no longer answers, if the run fails for that reason.
     pub hang: Option<Hang>,
     /// How the nodes forward values, if that is why the run has lost one.

@@ -113,7 +113,7 @@ impl Launcher for TracedPool {
                 let servers = Arc::new(Mutex::new(Servers::new(deployment, run, machines, scenario, &setup)));
                 let state = SharedRunState {
                     client_hosts: Some(servers.clone()),
-                    probes: Some(servers.clone()),
+                    examiner: Some(servers.clone()),
                     ..SharedRunState::new(servers.clone())
                 };
                 boot(&servers, Setup { config: with_hardware(state), ..setup })

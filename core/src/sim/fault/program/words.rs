@@ -20,7 +20,7 @@ pub fn name_program_fault(fault: &FaultKind) -> FaultName {
     let [singular, plural] = match fault {
         FaultKind::Reset(_) => ["connection reset", "connection resets"],
         FaultKind::Split(_) => ["period of split TCP data", "split TCP data"],
-        FaultKind::Stop(_) => ["stop with SIGTERM", "stops with SIGTERM"],
+        FaultKind::Stop(_) => ["stop by a signal", "stops by a signal"],
         FaultKind::ClockStep(_) => ["clock step", "clock steps"],
         FaultKind::FullDisk(_) => ["full disk", "full disks"],
         FaultKind::Lookups(bad) if bad.error.is_some() => {
@@ -46,7 +46,7 @@ pub(crate) fn describe_beginning(fault: &FaultKind) -> String {
         FaultKind::Split(tcp) => format!("TCP data {} arrives in parts", tcp.describe_ends()),
         FaultKind::Stop(stop) => {
             let verb = if stop.nodes.iter().nth(1).is_some() { "are" } else { "is" };
-            format!("{} {verb} stopped with SIGTERM", stop.nodes)
+            format!("{} {verb} stopped by a signal", stop.nodes)
         }
         FaultKind::ClockStep(step) => describe_step(step),
         FaultKind::FullDisk(full) => match full.free {

@@ -1,0 +1,161 @@
+//! The examination that ends a run of servers: the user's checks, and then the probes.
+//!
+//! These modules let the simulation run, and look at it in between. So they must not hold the lock of the servers
+//! while they wait.
+
+use std::sync::{Mutex, MutexGuard};
+
+use rumormill_core::internal::{RECOVERY_TIME, WarningKind};
+
+use super::Servers;
+use crate::base::id::NodeId;
+use crate::base::rounded::format_span;
+use crate::base::time::{Span, Time};
+use crate::deployment::Deployment;
+use crate::deployment::templates::{RequestId, find_generated_id};
+use crate::process::virtual_time::checks::{
+    Cluster, ControlHistory, ControlPlan, EndedRun, Examination, Examine,
+};
+use crate::process::virtual_time::patience::Patience;
+use crate::process::{Body, lock};
+use crate::workload::{Entry, Verdict};
+
+mod checks;
+mod output;
+mod probes;
+mod survivors;
+
+/// Virtual time between the requests to two nodes, so that they do not obstruct each other.
+const REQUEST_INTERVAL: Span = Span::from_millis(10);
+
+/// Which client sends the requests of an examination.
+#[derive(Clone, Copy)]
+pub(super) enum ProbeTarget {
+    /// Any client may send them.
+    Servers,
+    /// The client with this index sends them.
+    Client(usize),
+}
+
+/// The simulation cannot go on.
+struct Stopped;
+
+/// The examination of one run.
+struct Examiner<'a, 'c> {
+    servers: &'a Mutex<Servers>,
+    deployment: &'static Deployment,
+    patience: Patience,
+    run: &'a EndedRun<'a>,
+    cluster: &'a mut Cluster<'c>,
+    result: Examination,
+}
+
+impl Examine for Mutex<Servers> {
+    fn examine(&self, run: &EndedRun<'_>, cluster: &mut Cluster<'_>) -> Examination {
+        let mut examiner = Examiner::new(self, run, cluster);
+        let mut outcome = examiner.run_checks();
+        // Without a verdict of the judge, the load has not shown what works.
+        if outcome.is_ok() && run.judged != Verdict::Unknown {
+            outcome = examiner.run_probes();
+        }
+        examiner.warn_of_slow_recovery();
+        Examination { is_cut_short: outcome.is_err(), ..examiner.result }
+    }
+
+    fn follow_plan(
+        &self,
+        run: &EndedRun<'_>,
+        cluster: &mut Cluster<'_>,
+        plan: &ControlPlan,
+    ) -> ControlHistory {
+        Examiner::new(self, run, cluster).follow_plan(plan)
+    }
+
+    fn list_passing_checks(&self, run: &EndedRun<'_>, cluster: &mut Cluster<'_>, start: Time) -> Vec<String> {
+        Examiner::new(self, run, cluster).list_passing_checks(start).unwrap_or_default()
+    }
+}
+
+impl<'a, 'c> Examiner<'a, 'c> {
+    fn new(
+        servers: &'a Mutex<Servers>,
+        run: &'a EndedRun<'a>,
+        cluster: &'a mut Cluster<'c>,
+    ) -> Examiner<'a, 'c> {
+        let mut locked = lock(servers);
+        locked.probe_target = Some(ProbeTarget::Servers);
+        Examiner {
+            servers,
+            deployment: locked.deployment,
+            patience: locked.patience,
+            run,
+            cluster,
+            result: Examination::default(),
+        }
+    }
+
+    fn servers(&self) -> MutexGuard<'a, Servers> {
+        lock(self.servers)
+    }
+
+    fn now(&self) -> Time {
+        self.cluster.now()
+    }
+
+    fn wait_until(&mut self, time: Time) -> Result<(), Stopped> {
+        self.cluster.run_until(time).ok_or(Stopped)
+    }
+
+    fn pause(&mut self, span: Span) -> Result<(), Stopped> {
+        self.wait_until(self.now() + span)
+    }
+
+    /// Sends a request to these nodes, and returns the ended operations. They are the last of the history.
+    ///
+    /// If the request has `$ID`, each node gets a fresh one.
+    fn ask(
+        &mut self,
+        request: &Body,
+        nodes: &[NodeId],
+        timeout: Span,
+    ) -> Result<Vec<Entry<Body, Body>>, Stopped> {
+        let Some(old_id) = find_generated_id(&request.text) else {
+            return self.ask_all(request, nodes, timeout);
+        };
+        let mut entries = Vec::new();
+        for (node, position) in nodes.iter().zip(self.cluster.history().len()..) {
+            let fresh = Body::new(request.text.replace(&old_id, &RequestId::Probe(position).to_string()));
+            entries.extend(self.ask_all(&fresh, &[*node], timeout)?);
+        }
+        Ok(entries)
+    }
+
+    fn ask_all(
+        &mut self,
+        request: &Body,
+        nodes: &[NodeId],
+        timeout: Span,
+    ) -> Result<Vec<Entry<Body, Body>>, Stopped> {
+        let times =
+            std::iter::successors(Some(self.now() + REQUEST_INTERVAL), |time| Some(*time + REQUEST_INTERVAL));
+        let targets = Vec::from_iter(times.zip(nodes.iter().copied()));
+        let entries = self.cluster.ask(request, self.run.judge.effect(request), &targets, timeout);
+        if self.servers().outcomes.exit_after_duplicate.is_some() {
+            return Err(Stopped);
+        }
+        entries.ok_or(Stopped)
+    }
+
+    /// Says how long a system has needed, if that was much longer than `settle`.
+    fn warn_of_slow_recovery(&mut self) {
+        let mut servers = self.servers();
+        let needed = servers.recovered_at.since(self.run.past.storm_end);
+        if needed > self.run.scenario.settle + RECOVERY_TIME && self.result.failures.is_empty() {
+            let text = format!(
+                "the system worked again only {} after the faults; to demand that sooner, lower `patience`",
+                format_span(needed)
+            );
+            servers.run.check_warnings.push((text, WarningKind::of(&"slow recovery")));
+        }
+    }
+}

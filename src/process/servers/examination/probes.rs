@@ -1,0 +1,452 @@
+//! The probes that end a run of servers: each server must be ready and stay up, and each node must answer each type
+//! of request.
+//!
+//! Probes know no workload, and decide nothing: they collect an [`Ending`] for the rule of recovery. They follow the
+//! user's checks, which therefore never see a request twice.
+
+use rumormill_core::internal::{ProblemKind, WarningKind};
+
+use super::survivors::StuckClient;
+use super::{Examiner, Stopped};
+use crate::base::id::{NodeId, abbreviate_nodes};
+use crate::base::rounded::{format_span, format_time};
+use crate::base::time::{Span, Time};
+use crate::deployment::http::HttpRequest;
+use crate::process::Body;
+use crate::process::line::shorten_line;
+use crate::process::servers::recovery::{
+    Answers, Attempt, Baseline, Doubt, DownServer, Ending, FaultyTime, Reply, RequestType, Severity, Symptom,
+    judge,
+};
+use crate::process::servers::survivors::MAX_WAIT_BESIDE_FROZEN;
+use crate::process::system::ClientKind;
+use crate::process::violations::ViolationKind;
+use crate::process::virtual_time::checks::{
+    CheckFailure, ControlHistory, ControlPlan, Outlook, TimedFailure,
+};
+use crate::process::virtual_time::patience::stretch_pause;
+use crate::workload::{Entry, Problem};
+
+/// Virtual time for which probes are repeated at least. One that can only give a warning gets no more.
+const MIN_PROBE_TIME: Span = Span::from_secs(10);
+
+/// Pause after the first round of probes. It doubles with each further one.
+const FIRST_PAUSE: Span = Span::from_millis(100);
+
+/// The pause at which that doubling ends.
+const LONG_PAUSE: Span = Span::from_secs(5);
+
+/// Virtual time between the first looks at whether the servers are ready.
+const POLL_INTERVAL: Span = Span::from_millis(10);
+
+/// Maximum number of times that a run without faults repeats a request on one node.
+const MAX_CONTROL_REPEATS: usize = 200;
+
+/// What the probes have found so far.
+struct Probed {
+    ending: Ending,
+    /// `None` until a run without faults was needed.
+    control: Option<Baseline>,
+    stuck_clients: Vec<StuckClient>,
+}
+
+impl Probed {
+    fn judge(&self) -> Vec<Doubt> {
+        let answers = &self.ending.answers;
+        match (&self.control, answers.faults) {
+            (Some(baseline), _) => judge(&self.ending, baseline),
+            (None, Some(_)) => judge(&self.ending, &Baseline::before_faults(answers)),
+            (None, None) => judge(&self.ending, &Baseline::of_run(answers)),
+        }
+    }
+}
+
+impl Examiner<'_, '_> {
+    pub(super) fn run_probes(&mut self) -> Result<(), Stopped> {
+        let ending = Ending {
+            answers: Answers::new(Vec::new(), Vec::new(), None),
+            down_servers: Vec::new(),
+            stuck_clients: Vec::new(),
+            must_clients_recover: self.deployment.clients.must_recover,
+            has_lasting_faults: self.has_lasting_faults(),
+        };
+        let mut probed = Probed { ending, control: None, stuck_clients: Vec::new() };
+
+        let outcome = self.collect_ending(&mut probed);
+        let exit = self.servers().outcomes.exit_after_duplicate.take();
+        if let Some(words) = exit {
+            let text = format!(
+                "not checked: whether all nodes work again. A probe repeated an earlier request, and {words}"
+            );
+            self.result.doubts.push((text, WarningKind::of(&"exit after a duplicate")));
+            return Ok(());
+        }
+        outcome?;
+
+        for doubt in probed.judge() {
+            self.report(doubt, &probed);
+        }
+        Ok(())
+    }
+
+    /// Asks servers, nodes and clients in turn. It ends at the first of them that fails, since the others depend on it.
+    fn collect_ending(&mut self, probed: &mut Probed) -> Result<(), Stopped> {
+        let has_failed =
+            |probed: &Probed| probed.judge().iter().any(|doubt| doubt.severity > Severity::Warning);
+        probed.ending.down_servers = self.await_servers(&probed.ending)?;
+        if has_failed(probed) || self.servers().client_kind != ClientKind::Lines {
+            return Ok(());
+        }
+
+        probed.ending.answers = self.begin_requests();
+        self.probe_nodes(probed)?;
+        if has_failed(probed) {
+            return Ok(());
+        }
+
+        probed.stuck_clients = Vec::from_iter(self.find_stuck_client(&probed.ending)?);
+        probed.ending.stuck_clients = probed.stuck_clients.iter().map(|client| client.number).collect();
+        Ok(())
+    }
+
+    fn has_lasting_faults(&self) -> bool {
+        // Any role may need any other, and a lossy network also lies between roles of one node each.
+        let mut whole = self.run.past.clone();
+        whole.members = self.run.scenario.members();
+        whole.excuses_outage(self.run.scenario)
+            || self.deployment.role_ids().any(|role| self.run.excuses_role(role, self.deployment))
+    }
+
+    /// Returns the time after which a probe that begins now fails the run.
+    fn find_deadline(&self) -> Time {
+        self.servers().recovery_deadline().max(self.now() + MIN_PROBE_TIME)
+    }
+
+    /// Waits until each server is ready once more, and has stayed up. Returns those that have not.
+    fn await_servers(&mut self, ending: &Ending) -> Result<Vec<DownServer>, Stopped> {
+        let start = self.now();
+        let mut nodes = self.servers().first_nodes.clone();
+        nodes.retain(|node| {
+            !self.servers().is_gone(*node) && !self.run.may_stay_unready(*node, self.deployment)
+        });
+        for node in &nodes {
+            self.servers().require_ready_again(*node, start);
+        }
+
+        loop {
+            let now = self.now();
+            let mut servers = self.servers();
+            let unready = servers.list_unready();
+            nodes.retain(|node| unready.contains(node) || servers.exits.is_watched(*node, now));
+            if nodes.is_empty() {
+                servers.note_recovery_since(start, now);
+                return Ok(Vec::new());
+            }
+
+            let down = Vec::from_iter(
+                nodes
+                    .iter()
+                    .map(|node| DownServer { node: *node, may_exit: servers.role_of(*node).may_exit }),
+            );
+            let is_only_warning = ending.has_lasting_faults || down.iter().all(|server| server.may_exit);
+            let is_overdue = is_only_warning || now >= servers.recovery_deadline();
+            if is_overdue && now >= start + MIN_PROBE_TIME {
+                // A server that is up, and has not crashed since the probes began, has done all that time allowed.
+                let is_down =
+                    |node: NodeId| unready.contains(&node) || servers.exits.has_crashed_since(node, start);
+                return Ok(down.into_iter().filter(|server| is_down(server.node)).collect());
+            }
+
+            if now >= start + MAX_WAIT_BESIDE_FROZEN {
+                servers.release_frozen(now);
+            }
+            for node in &nodes {
+                servers.await_unless_ready(*node, now);
+            }
+            drop(servers);
+            self.pause(stretch_pause(POLL_INTERVAL, now.since(start)))?;
+        }
+    }
+
+    /// Returns the answers of the run so far, and prepares the servers for requests that may be duplicates.
+    fn begin_requests(&mut self) -> Answers {
+        let servers = self.servers();
+        // A correct server may log an error about a request that comes twice.
+        if let Some(patterns) = &servers.log_patterns {
+            patterns.close();
+        }
+
+        let history = self.cluster.history();
+        let mut attempts = Vec::new();
+        for (position, served) in servers.outcomes.with_serving_nodes(&history).iter().enumerate() {
+            let attempt = Attempt::of_run(position, served);
+            let asked = history[position].node;
+            if asked != served.node {
+                let words = "was not served".to_owned();
+                attempts.push(Attempt { node: asked, reply: Reply::Failed, words, ..attempt.clone() });
+            }
+            attempts.push(attempt);
+        }
+        let answers =
+            Answers::new(attempts, servers.list_reachable(), self.find_faulty_time(servers.healed_at));
+
+        if answers.omitted_count > 0 {
+            let text = format!(
+                "not checked: whether {} more types of requests work in the end; use fewer types",
+                answers.omitted_count
+            );
+            self.result.doubts.push((text, WarningKind::of(&"too many types")));
+        }
+        answers
+    }
+
+    /// `healed_at` is the real end of the stops and actions that have outlasted their faults.
+    fn find_faulty_time(&self, healed_at: Time) -> Option<FaultyTime> {
+        let past = &self.run.past;
+        let mut periods = Vec::from_iter(past.faults.iter().map(|fault| fault.period(past.storm_end)));
+        if past.has_deviations {
+            periods.push((Time::ZERO, past.storm_end));
+        }
+        let start = periods.iter().map(|(start, _)| *start).min()?;
+        let end = periods.iter().map(|(_, end)| *end).max()?;
+        Some(FaultyTime { start, end: end.min(past.storm_end).max(healed_at) })
+    }
+
+    /// Repeats requests in rounds, until no doubt about a node is left or its time is over.
+    fn probe_nodes(&mut self, probed: &mut Probed) -> Result<(), Stopped> {
+        let start = self.now();
+        let deadline = self.find_deadline();
+        let mut pause = FIRST_PAUSE;
+        for round in 0.. {
+            let round_start = self.now();
+            self.ask_round(&mut probed.ending.answers, round, deadline)?;
+            let is_brief = round_start < start + MIN_PROBE_TIME;
+            if !is_brief && probed.control.is_none() && self.run.has_faults() {
+                probed.control = self.run_control(probed);
+            }
+
+            let doubts = probed.judge();
+            let worst =
+                doubts.iter().find(|doubt| doubt.symptom != Symptom::DownServer).map(|doubt| doubt.severity);
+            match worst {
+                None => {
+                    self.servers().note_recovery_since(start, round_start);
+                    break;
+                }
+                Some(Severity::Warning) if !is_brief => break,
+                Some(_) if round_start >= deadline => break,
+                Some(_) => {}
+            }
+            let until_deadline = deadline.since(self.now());
+            self.pause(stretch_pause(pause, self.now().since(start)).min(until_deadline))?;
+            pause = (pause + pause).min(LONG_PAUSE);
+        }
+        Ok(())
+    }
+
+    fn ask_round(&mut self, answers: &mut Answers, round: usize, deadline: Time) -> Result<(), Stopped> {
+        // A correct node may need longer than the timeout of the load.
+        let base = self.run.scenario.timeout;
+        let extended = Span::from_nanos(base.as_nanos().saturating_mul(round as u64 + 1));
+        let mut has_replaced_clients = false;
+        for index in 0..answers.types.len() {
+            let nodes = answers.list_unproven_nodes(&answers.types[index]);
+            let requests = &mut answers.types[index];
+            let is_failing =
+                |node: &&NodeId| requests.latest_on(**node).next().is_some_and(|last| !last.is_served());
+            let Some(first) = nodes.iter().find(is_failing).or(nodes.first()) else { continue };
+            if !std::mem::replace(&mut has_replaced_clients, true) {
+                self.servers().replace_failed_processes(self.now());
+            }
+
+            let timeout = extended.min(deadline.since(self.now())).max(base);
+            self.probe(&requests.choose_request(*first, round), requests, &nodes, timeout)?;
+        }
+        Ok(())
+    }
+
+    /// Sends a request of this type to the nodes, and adds their answers to it.
+    fn probe(
+        &mut self,
+        request: &Body,
+        requests: &mut RequestType,
+        nodes: &[NodeId],
+        timeout: Span,
+    ) -> Result<(), Stopped> {
+        self.announce(requests);
+        let first_position = self.cluster.history().len();
+        for (entry, position) in self.ask(request, nodes, timeout)?.iter().zip(first_position..) {
+            requests.add(Attempt::of_probe(position, entry));
+        }
+        Ok(())
+    }
+
+    /// Tells the servers that requests of this type follow. A load may promise unique ids, so a correct program may die of a duplicate.
+    pub(super) fn announce(&self, requests: &RequestType) {
+        self.servers().outcomes.may_have_duplicates |= !requests.is_repeatable;
+    }
+
+    /// Runs the scenario without its faults, if the verdict depends on what it does then.
+    fn run_control(&self, probed: &Probed) -> Option<Baseline> {
+        let answers = &probed.ending.answers;
+        if probed.judge().iter().all(|doubt| doubt.severity == Severity::Warning) {
+            return None;
+        }
+
+        let has_doubt = |requests: &&RequestType| !answers.list_unproven_nodes(requests).is_empty();
+        let plan = ControlPlan {
+            request_types: answers
+                .types
+                .iter()
+                .filter(has_doubt)
+                .map(|requests| requests.name.clone())
+                .collect(),
+            // The faults may have left a stock or a queue emptier, by at most one for each such request.
+            repeat_count: (2 + answers.count_differing_requests()).min(MAX_CONTROL_REPEATS),
+        };
+        // If that run breaks, what has worked in this one must do.
+        let Some(ControlHistory { run, probes }) = self.run.run_control(&plan) else {
+            return Some(Baseline::before_faults(answers));
+        };
+        let of_run = run.iter().enumerate().map(|(position, entry)| Attempt::of_run(position, entry));
+        let of_probes =
+            probes.iter().zip(run.len()..).map(|(entry, position)| Attempt::of_probe(position, entry));
+        Some(Baseline::of_run(&Answers::new(of_run.chain(of_probes).collect(), answers.nodes.clone(), None)))
+    }
+
+    /// Repeats each type of the plan on each node until it fails there.
+    pub(super) fn follow_plan(&mut self, plan: &ControlPlan) -> ControlHistory {
+        let run: Vec<Entry<Body, Body>> = self.servers().outcomes.with_serving_nodes(&self.cluster.history());
+        let mut answers = self.begin_requests();
+        answers.types.retain(|requests| plan.request_types.contains(&requests.name));
+        // A program that dies of a duplicate ends the probes, and the history shows that as a failure.
+        _ = answers.types.iter_mut().try_for_each(|requests| self.exhaust(requests, &answers.nodes, plan));
+        ControlHistory { probes: self.cluster.history()[run.len()..].to_vec(), run }
+    }
+
+    fn exhaust(
+        &mut self,
+        requests: &mut RequestType,
+        nodes: &[NodeId],
+        plan: &ControlPlan,
+    ) -> Result<(), Stopped> {
+        self.servers().replace_failed_processes(self.now());
+        let mut serving = nodes.to_vec();
+        for _ in 0..plan.repeat_count {
+            for node in serving.clone() {
+                let request = requests.find_good_request(node).clone();
+                self.probe(&request, requests, &[node], self.run.scenario.timeout)?;
+            }
+            serving.retain(|node| requests.latest_on(*node).next().is_some_and(Attempt::is_served));
+        }
+        Ok(())
+    }
+
+    /// Records a doubt as a failure or as a warning.
+    fn report(&mut self, doubt: Doubt, probed: &Probed) {
+        let answers = &probed.ending.answers;
+        let mut failure = match doubt.symptom {
+            Symptom::DownServer => self.describe_down_servers(&doubt),
+            Symptom::SilentNode(index) | Symptom::UnservedType(index) | Symptom::Unproven(index) => {
+                self.describe_unserved(&doubt, &answers.types[index])
+            }
+            Symptom::StuckClient(number) => {
+                let Some(client) = probed.stuck_clients.iter().find(|client| client.number == number) else {
+                    return;
+                };
+                client.to_failure(doubt.severity, self.patience)
+            }
+        };
+
+        if doubt.severity > Severity::Warning {
+            return self.result.failures.push(TimedFailure::now(failure, self.cluster));
+        }
+        if probed.ending.has_lasting_faults {
+            failure.problem.text.insert_str(0, "perhaps because of lasting faults: ");
+        }
+        self.result
+            .doubts
+            .push((failure.problem.text, WarningKind::of(&(failure.problem.kind, failure.identity))));
+    }
+
+    fn describe_down_servers(&self, doubt: &Doubt) -> CheckFailure {
+        let node = doubt.nodes[0];
+        let mut servers = self.servers();
+        let limit = match doubt.severity {
+            Severity::Warning => format_span(MIN_PROBE_TIME),
+            Severity::Unknown | Severity::Failure => self.patience.name_limit(),
+        };
+        let (mut words, logs) = servers.describe_unready(&doubt.nodes, &limit);
+        if let Some(crashes) = servers.exits.describe_crashes_since(node, self.run.past.storm_end) {
+            words = format!("{node} did not stay up within {limit}: {crashes}");
+        } else if servers.role_of(node).ready.is_some() {
+            words += ". If that command can succeed only during the boot, write one that holds whenever the server is healthy";
+        }
+        if doubt.severity > Severity::Warning {
+            for (heading, lines) in logs {
+                servers.run.incidents.add_quote(heading, lines);
+            }
+        }
+
+        CheckFailure {
+            problem: Problem::new(ViolationKind::NoLongerReady, format!("at the end of the run, {words}")),
+            identity: format!("{} is not ready", self.deployment.role_name(self.deployment.role_of(node))),
+            cited: Vec::new(),
+            nodes: doubt.nodes.clone(),
+            outlook: Outlook::Final,
+        }
+    }
+
+    fn describe_unserved(&self, doubt: &Doubt, requests: &RequestType) -> CheckFailure {
+        let name = shorten_line(requests.name.as_bytes());
+        let names = abbreviate_nodes(&doubt.nodes);
+        let last = requests.latest_on(doubt.nodes[0]).next().expect("the node was asked");
+        let outcome = format!("at {}, `{name}` still {}", format_time(last.sent), last.words);
+
+        let mut advice = String::new();
+        if last.reply != Reply::Refused {
+            advice = match HttpRequest::from_json(&last.request.text) {
+                Some(_) => ". A follower may refuse with a status such as 409 or 421",
+                None => ". The client of a follower may answer with error 11",
+            }
+            .to_owned();
+        }
+        if doubt.severity > Severity::Warning {
+            advice = format!(". {}{advice}", self.patience.advise_on_recovery());
+        }
+
+        let (identity, text) = match doubt.symptom {
+            // As for a final request that gets no answer, the kind of the problem says it all.
+            Symptom::SilentNode(_) => {
+                (String::new(), format!("in the end, {names} answered no request: {outcome}{advice}"))
+            }
+            Symptom::UnservedType(_) if last.reply.is_decline() => (
+                format!("no answer to {name}"),
+                format!(
+                    "in the end, {names} declined `{name}`, which works without faults: {outcome}{advice}"
+                ),
+            ),
+            Symptom::UnservedType(_) => (
+                format!("no answer to {name}"),
+                format!("in the end, {names} answered other requests, but no `{name}`: {outcome}{advice}"),
+            ),
+            Symptom::Unproven(_) | Symptom::DownServer | Symptom::StuckClient(_) => (
+                format!("{name} is unproven"),
+                format!(
+                    "not checked: whether `{name}` works again on {names}: {outcome}, but that can happen without faults, too"
+                ),
+            ),
+        };
+        let last_success = requests.latest_on(doubt.nodes[0]).find(|attempt| attempt.is_served());
+        CheckFailure {
+            problem: match doubt.severity {
+                Severity::Unknown => Problem::new(ViolationKind::Unanswered, text),
+                Severity::Warning | Severity::Failure => Problem::new(ProblemKind::Silent, text),
+            },
+            identity,
+            cited: last_success.into_iter().chain([last]).map(|attempt| attempt.position).collect(),
+            nodes: doubt.nodes.clone(),
+            outlook: Outlook::Final,
+        }
+    }
+}

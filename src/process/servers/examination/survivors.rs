@@ -1,0 +1,168 @@
+//! Asks the client processes that have lived through the faults. One is stuck if it keeps failing a request with
+//! which a new process succeeds.
+
+use rumormill_core::internal::{RECOVERY_TIME, WarningKind};
+
+use super::{Examiner, ProbeTarget, Stopped};
+use crate::base::id::{ClientId, NodeId};
+use crate::base::rounded::format_time;
+use crate::base::time::Span;
+use crate::process::Body;
+use crate::process::servers::recovery::{Answers, Attempt, Ending, Reply, RequestType, Severity};
+use crate::process::servers::survivors::HungProcess;
+use crate::process::violations::ViolationKind;
+use crate::process::virtual_time::checks::{CheckFailure, Outlook};
+use crate::process::virtual_time::patience::{Patience, stretch_pause};
+use crate::workload::Problem;
+
+/// Virtual time between two requests to a survivor. A pool may need one failure for each of its broken connections.
+const RETRY_DELAY: Span = Span::from_millis(500);
+
+/// Number of failures of a survivor after which a new process first shows whether the request can succeed at all.
+const FAILURES_BEFORE_CONTROL: u32 = 2;
+
+/// A process that has not recovered.
+pub(super) struct StuckClient {
+    /// The number in its $RUMORMILL_CLIENT. The history has a new name for a client after each unknown outcome.
+    pub(super) number: u32,
+    node: NodeId,
+    /// What it did, as a clause.
+    words: String,
+    /// The position in the history of the operation that shows it.
+    cited: Option<usize>,
+}
+
+impl StuckClient {
+    pub(super) fn to_failure(&self, severity: Severity, patience: Patience) -> CheckFailure {
+        let StuckClient { number, node, words, cited } = self;
+        let advice = match severity {
+            Severity::Warning => "To fail such runs, set clients.must_recover in a system file".to_owned(),
+            Severity::Unknown | Severity::Failure => format!("It had {}", patience.name_limit()),
+        };
+        let name = ClientId(*number);
+        let text = format!(
+            "the client {name} of {node} did not recover: {words}, but a new process succeeded. {advice}"
+        );
+        CheckFailure {
+            problem: Problem::new(ViolationKind::StuckClient, text),
+            identity: String::new(),
+            cited: Vec::from_iter(*cited),
+            nodes: vec![*node],
+            outlook: Outlook::Final,
+        }
+    }
+}
+
+impl Examiner<'_, '_> {
+    /// Returns the first client that is stuck.
+    pub(super) fn find_stuck_client(&mut self, ending: &Ending) -> Result<Option<StuckClient>, Stopped> {
+        if ending.has_lasting_faults || self.deployment.has_clients_on_nodes() {
+            self.warn_of_unchecked_clients(
+                "lasting faults or lost disks may keep the servers from answering",
+            );
+            return Ok(None);
+        }
+
+        let nodes = Vec::from_iter(self.servers().clients.iter().map(|client| client.node));
+        for (index, node) in nodes.into_iter().enumerate() {
+            self.servers().probe_target = Some(ProbeTarget::Client(index));
+            let mut stuck = None;
+            for (rank, (requests, request)) in list_requests(&ending.answers, node).enumerate() {
+                let servers = self.servers();
+                let is_needed = servers.has_unproven_survivor(index, self.now())
+                    && (rank == 0 || servers.must_survivor_repeat(index, &requests.name, self.now()));
+                drop(servers);
+                if is_needed && stuck.is_none() {
+                    self.announce(requests);
+                    stuck = self.ask_survivor(index, node, request)?;
+                }
+            }
+            if let Some(stuck) = self.find_hung_process(index).or(stuck) {
+                return Ok(Some(stuck));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Says why `must_recover`, if it is set, could not be checked.
+    fn warn_of_unchecked_clients(&mut self, reason: &str) {
+        if self.deployment.clients.must_recover {
+            let text = format!("not checked: whether all clients recover, because {reason}");
+            self.result.doubts.push((text, WarningKind::of(&reason)));
+        }
+    }
+
+    /// Describes a process of this client that was killed for its silence, and whose successor has worked.
+    fn find_hung_process(&self, index: usize) -> Option<StuckClient> {
+        let client = &self.servers().clients[index];
+        let HungProcess { name, asked_at } = client.survivor.hung?;
+        let cited = self.cluster.history().iter().rposition(|entry| {
+            entry.client == name && entry.invoked.at <= asked_at && Reply::of(entry) == Reply::TimedOut
+        });
+        let words = format!("it hung from {} on", format_time(asked_at));
+        Some(StuckClient { number: client.number, node: client.node, words, cited })
+    }
+
+    /// Repeats a request until the survivor of a client succeeds or exits, or its time is over.
+    fn ask_survivor(
+        &mut self,
+        index: usize,
+        node: NodeId,
+        request: &Body,
+    ) -> Result<Option<StuckClient>, Stopped> {
+        let timeout = self.run.scenario.timeout;
+        let limit = if self.deployment.clients.must_recover { self.patience.limit } else { RECOVERY_TIME };
+        let start = self.now();
+        for failure_count in 1.. {
+            let now = self.now();
+            if !self.servers().has_unproven_survivor(index, now) {
+                break;
+            }
+            self.servers().thaw(index, now);
+            let entry = self.ask(request, &[node], limit.max(timeout))?.remove(0);
+            let attempt = Attempt::of_probe(self.cluster.history().len() - 1, &entry);
+            if attempt.is_served() {
+                self.servers().note_recovery_since(start, now);
+                break;
+            }
+
+            let is_last = attempt.reply == Reply::TimedOut || now >= start + limit;
+            if (is_last || failure_count == FAILURES_BEFORE_CONTROL)
+                && !self.does_new_process_succeed(index, node, request)?
+            {
+                self.warn_of_unchecked_clients(
+                    "a new process fails a repeated request, too; add a read to the load",
+                );
+                break;
+            }
+            if is_last {
+                let words = format!("at {}, it still {}", format_time(now), attempt.words);
+                let number = self.servers().clients[index].number;
+                return Ok(Some(StuckClient { number, node, words, cited: Some(attempt.position) }));
+            }
+            self.pause(stretch_pause(RETRY_DELAY, now.since(start + RECOVERY_TIME)))?;
+        }
+        Ok(None)
+    }
+
+    fn does_new_process_succeed(
+        &mut self,
+        index: usize,
+        node: NodeId,
+        request: &Body,
+    ) -> Result<bool, Stopped> {
+        self.servers().stop_awaiting_late_response(index, self.now());
+        self.servers().replace_process(index, self.now());
+        let entries = self.ask(request, &[node], self.run.scenario.timeout)?;
+        Ok(Reply::of(&entries[0]) == Reply::Served)
+    }
+}
+
+/// Returns a request of each type that a node has served since the faults. Those that can be repeated come first.
+fn list_requests(answers: &Answers, node: NodeId) -> impl Iterator<Item = (&RequestType, &Body)> {
+    answers.types.iter().filter_map(move |requests| {
+        let success = requests.latest_on(node).find(|attempt| attempt.is_served())?;
+        (answers.nodes.contains(&node) && success.sent >= answers.healed_at())
+            .then_some((requests, &success.request))
+    })
+}

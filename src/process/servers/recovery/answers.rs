@@ -1,0 +1,292 @@
+//! Which node has answered which type of request, and when. From that follows what is left to ask.
+
+use rumormill_core::internal::describes_state;
+
+use crate::base::hash::{IndexMap, IndexSet, stable_hash};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::deployment::http::{HttpError, HttpRequest, is_refusal, to_one_line};
+use crate::deployment::templates::find_generated_id;
+use crate::process::Body;
+use crate::process::line::{shorten_line, type_tag};
+use crate::workload::{Entry, Outcome, Phase, Reason};
+
+/// Virtual time from which a request that has failed may have waited for something.
+pub(crate) const MIN_WAIT: Span = Span::from_millis(100);
+
+/// Number of failed requests in a row that is more than bad luck.
+pub(super) const MIN_SERIES: usize = 3;
+
+/// Maximum number of types of requests that are probed. A load may give each request a type of its own.
+const MAX_TYPES: usize = 32;
+
+/// How a request has ended, the best first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reply {
+    /// A success, or an error that tells the state.
+    Served,
+    /// The deliberate answer of a working node, such as that of a follower.
+    Refused,
+    /// The status 404 or 410. It may be right for a key, but no follower refuses with it.
+    NotFound,
+    /// An error that leaves the outcome unknown. It may come from the client alone.
+    Failed,
+    TimedOut,
+}
+
+/// The part of a run to which a request belongs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    Load,
+    Final,
+    Probe,
+}
+
+/// One request to one node.
+#[derive(Clone)]
+pub(crate) struct Attempt {
+    /// The position in the history.
+    pub(crate) position: usize,
+    pub(crate) node: NodeId,
+    pub(crate) request: Body,
+    /// A hash that is the same for requests that differ only in their `$ID`.
+    pub(crate) content: u64,
+    pub(crate) origin: Origin,
+    pub(crate) sent: Time,
+    pub(crate) ended: Time,
+    pub(crate) reply: Reply,
+    /// How it has failed, in words such as "timed out".
+    pub(crate) words: String,
+}
+
+/// The requests with one `type`, in order of time.
+pub(crate) struct RequestType {
+    pub(crate) name: String,
+    pub(crate) attempts: Vec<Attempt>,
+    /// Whether a request can be sent again. Otherwise an error may only mean "duplicate".
+    pub(crate) is_repeatable: bool,
+    /// The contents that each node has served.
+    served: IndexSet<(NodeId, u64)>,
+}
+
+/// The requests of a run by type. Those that can be repeated come first.
+pub(crate) struct Answers {
+    pub(crate) types: Vec<RequestType>,
+    /// The nodes that should answer.
+    pub(crate) nodes: Vec<NodeId>,
+    /// `None` for a run without faults.
+    pub(crate) faults: Option<FaultyTime>,
+    /// Number of types beyond [`MAX_TYPES`].
+    pub(crate) omitted_count: usize,
+}
+
+/// The time from the start of the first fault to the end of the last one.
+#[derive(Clone, Copy)]
+pub(crate) struct FaultyTime {
+    pub(crate) start: Time,
+    pub(crate) end: Time,
+}
+
+impl Reply {
+    pub(crate) fn of(entry: &Entry<Body, Body>) -> Reply {
+        let error = match &entry.outcome {
+            Outcome::Ok(_) => return Reply::Served,
+            Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => error,
+            Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => return Reply::TimedOut,
+        };
+        let status = HttpError::of(&entry.request.text, error).and_then(|error| error.status());
+        if matches!(status, Some(404 | 410)) {
+            Reply::NotFound
+        } else if status.is_none() && describes_state(error.code) {
+            Reply::Served
+        } else if is_refusal(&entry.request.text, error) {
+            Reply::Refused
+        } else {
+            Reply::Failed
+        }
+    }
+
+    /// Returns whether the node has evidently read the request, and declined it.
+    pub(crate) fn is_decline(self) -> bool {
+        matches!(self, Reply::Refused | Reply::NotFound)
+    }
+}
+
+/// Says how a request has failed, in words such as "timed out".
+fn describe_failure(entry: &Entry<Body, Body>) -> String {
+    match &entry.outcome {
+        Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
+            match error.text.as_bytes() {
+                [] => format!("got error {}", error.code.number()),
+                _ if HttpError::of(&entry.request.text, error).is_some() => {
+                    format!("got {}", shorten_line(to_one_line(&error.text).as_bytes()))
+                }
+                text => format!("got error {} ({})", error.code.number(), shorten_line(text)),
+            }
+        }
+        Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => "timed out".to_owned(),
+    }
+}
+
+impl Attempt {
+    pub(crate) fn of_run(position: usize, entry: &Entry<Body, Body>) -> Attempt {
+        let json = &entry.request.text;
+        let content = match find_generated_id(json) {
+            Some(id) => stable_hash(&json.replace(&id, "")),
+            None => stable_hash(json),
+        };
+        let reply = Reply::of(entry);
+        Attempt {
+            position,
+            node: entry.node,
+            request: entry.request.clone(),
+            content,
+            origin: if entry.phase == Phase::Storm { Origin::Load } else { Origin::Final },
+            sent: entry.invoked.at,
+            ended: entry.completed.at,
+            reply,
+            words: if reply == Reply::Served { String::new() } else { describe_failure(entry) },
+        }
+    }
+
+    pub(crate) fn of_probe(position: usize, entry: &Entry<Body, Body>) -> Attempt {
+        Attempt { origin: Origin::Probe, ..Attempt::of_run(position, entry) }
+    }
+
+    pub(crate) fn is_served(&self) -> bool {
+        self.reply == Reply::Served
+    }
+}
+
+impl RequestType {
+    fn new(name: String, attempts: Vec<Attempt>) -> RequestType {
+        let is_repeatable = attempts.iter().all(|attempt| is_safe_to_repeat(&attempt.request));
+        let mut requests =
+            RequestType { name, attempts: Vec::new(), is_repeatable, served: IndexSet::default() };
+        for attempt in attempts {
+            requests.add(attempt);
+        }
+        requests
+    }
+
+    pub(crate) fn add(&mut self, attempt: Attempt) {
+        if attempt.is_served() {
+            let is_new = self.served.insert((attempt.node, attempt.content));
+            self.is_repeatable |= !is_new;
+        }
+        self.attempts.push(attempt);
+    }
+
+    /// Returns the attempts on a node, the latest first.
+    pub(crate) fn latest_on(&self, node: NodeId) -> impl Iterator<Item = &Attempt> {
+        self.attempts.iter().rev().filter(move |attempt| attempt.node == node)
+    }
+
+    pub(super) fn last_reply_of(&self, node: NodeId) -> Option<Reply> {
+        self.latest_on(node).next().map(|attempt| attempt.reply)
+    }
+
+    /// Returns whether the node of an attempt has served the same request at some time.
+    pub(super) fn was_served(&self, attempt: &Attempt) -> bool {
+        self.served.contains(&(attempt.node, attempt.content))
+    }
+
+    fn is_in_load(&self) -> bool {
+        self.attempts[0].origin == Origin::Load
+    }
+
+    /// Returns the latest request that the node has served, or else any node, or else the first one.
+    pub(crate) fn find_good_request(&self, node: NodeId) -> &Body {
+        let anywhere = self.attempts.iter().rev();
+        let success = self.latest_on(node).chain(anywhere).find(|attempt| attempt.is_served());
+        &success.unwrap_or(&self.attempts[0]).request
+    }
+
+    /// Returns the request for a round of probes that begins with this node.
+    ///
+    /// If a duplicate may be rejected, requests that have never succeeded come first.
+    pub(crate) fn choose_request(&self, node: NodeId, round: usize) -> Body {
+        let mut candidates = Vec::new();
+        if !self.is_repeatable {
+            let served = IndexSet::from_iter(self.served.iter().map(|(_, content)| *content));
+            let load = self.attempts.iter().rev().filter(|attempt| attempt.origin == Origin::Load);
+            let unserved = load.filter(|attempt| !served.contains(&attempt.content));
+            candidates.extend(unserved.take(MIN_SERIES).map(|attempt| &attempt.request));
+        }
+        candidates.push(self.find_good_request(node));
+        candidates[round % candidates.len()].clone()
+    }
+}
+
+/// Returns whether a request only reads, or gets a fresh `$ID` as a probe. If only a header has that id, the body
+/// may have one of its own.
+fn is_safe_to_repeat(request: &Body) -> bool {
+    HttpRequest::from_json(&request.text).is_some_and(|http| {
+        let has_fresh_id = find_generated_id(&request.text).is_some() && http.id_only_in_header().is_none();
+        has_fresh_id || ["GET", "HEAD"].contains(&http.method.as_str())
+    })
+}
+
+impl Answers {
+    pub(crate) fn new(attempts: Vec<Attempt>, nodes: Vec<NodeId>, faults: Option<FaultyTime>) -> Answers {
+        let mut by_name: IndexMap<String, Vec<Attempt>> = IndexMap::default();
+        for attempt in attempts {
+            by_name.entry(type_tag(&attempt.request.text)).or_default().push(attempt);
+        }
+        let mut types =
+            Vec::from_iter(by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts)));
+        types.sort_by_cached_key(|requests| {
+            (!requests.is_repeatable, requests.is_in_load(), requests.name.clone())
+        });
+
+        let omitted_count = types.len().saturating_sub(MAX_TYPES);
+        types.truncate(MAX_TYPES);
+        Answers { types, nodes, faults, omitted_count }
+    }
+
+    /// Returns the end of the last fault, or time 0.
+    pub(crate) fn healed_at(&self) -> Time {
+        self.faults.map_or(Time::ZERO, |faults| faults.end)
+    }
+
+    /// Returns whether a node has answered a final request or a probe.
+    pub(super) fn is_live(&self, node: NodeId) -> bool {
+        self.types.iter().any(|requests| {
+            let mut at_end = requests.latest_on(node).take_while(|attempt| attempt.origin != Origin::Load);
+            at_end.any(|attempt| attempt.reply < Reply::Failed)
+        })
+    }
+
+    /// Returns the nodes that have yet to show that they answer this type.
+    pub(crate) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
+        let find_last = |node: NodeId| requests.latest_on(node).next();
+        let lasts = Vec::from_iter(self.nodes.iter().filter_map(|node| find_last(*node)));
+        // While one node fails, the others must keep showing that there is nothing to wait for, such as a job.
+        if requests.is_repeatable
+            && lasts.iter().any(|last| last.origin == Origin::Probe && last.reply > Reply::Refused)
+        {
+            return self.nodes.clone();
+        }
+
+        // A request that may be a duplicate is sent again only if the run leaves a doubt.
+        let is_recent = |last: &Attempt| {
+            last.sent >= self.healed_at() && !(requests.is_repeatable && last.origin == Origin::Load)
+        };
+        let does_any_serve = lasts.iter().any(|last| last.is_served() && is_recent(last));
+        let is_unproven = |node: &NodeId| match find_last(*node) {
+            Some(last) => {
+                !(is_recent(last) && (last.is_served() || (last.reply == Reply::Refused && does_any_serve)))
+            }
+            None if requests.is_in_load() && (requests.is_repeatable || self.faults.is_some()) => true,
+            None if requests.is_repeatable => !self.is_live(*node),
+            None => self.types.iter().all(|any| any.last_reply_of(*node).is_none()),
+        };
+        self.nodes.iter().copied().filter(is_unproven).collect()
+    }
+
+    /// Returns the number of requests by which the state may differ from that of a run without faults.
+    pub(crate) fn count_differing_requests(&self) -> usize {
+        let attempts = self.types.iter().flat_map(|requests| &requests.attempts);
+        attempts.filter(|attempt| attempt.origin == Origin::Probe || !attempt.is_served()).count()
+    }
+}

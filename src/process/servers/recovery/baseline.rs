@@ -1,0 +1,103 @@
+//! The record of what works without faults: for each type of request, what each node does with it in the end.
+
+use super::answers::{Answers, Attempt, MIN_SERIES, Origin, Reply, RequestType};
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::NodeId;
+
+/// What a node does with one type of request without faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Habit {
+    Serves,
+    /// It never serves it, like a follower, and gives this reply.
+    Never(Reply),
+    /// It serves it only in some states, and otherwise gives this reply, like a shop that is sold out.
+    Varies(Reply),
+    /// It serves new requests, and gives this reply to one that it has got before.
+    RejectsRepeats(Reply),
+    /// It serves it at first, and then no longer answers.
+    Stops,
+}
+
+/// The habit of each node, by type of request. Whatever it lacks is taken to work.
+#[derive(Default)]
+pub(crate) struct Baseline(IndexMap<String, IndexMap<NodeId, Habit>>);
+
+impl Baseline {
+    /// Returns the record of a whole run without faults, with its probes.
+    pub(crate) fn of_run(answers: &Answers) -> Baseline {
+        Baseline::collect(answers, |requests, node| find_habit(requests, &list_attempts(requests, node)))
+    }
+
+    /// Returns what is certain from the time before the first fault of a run. That is enough for most runs of
+    /// systems with followers, or with a limited stock.
+    pub(crate) fn before_faults(answers: &Answers) -> Baseline {
+        let is_early = |attempt: &&Attempt| answers.faults.is_none_or(|faults| attempt.ended < faults.start);
+        Baseline::collect(answers, |requests, node| {
+            let mut early = list_attempts(requests, node);
+            early.retain(is_early);
+            if let Some(reply) = find_decline_of_served(&early) {
+                return Some(Habit::Varies(reply));
+            }
+
+            let is_follower = early.len() >= MIN_SERIES
+                && requests.attempts.iter().filter(is_early).any(Attempt::is_served);
+            let has_never_worked = !requests.attempts.iter().any(Attempt::is_served);
+            let last = early.last()?;
+            let is_certain =
+                (is_follower || has_never_worked) && !early.iter().any(|attempt| attempt.is_served());
+            is_certain.then_some(Habit::Never(last.reply))
+        })
+    }
+
+    fn collect(answers: &Answers, find: impl Fn(&RequestType, NodeId) -> Option<Habit>) -> Baseline {
+        let to_habits = |requests: &RequestType| {
+            answers.nodes.iter().filter_map(|node| Some((*node, find(requests, *node)?))).collect()
+        };
+        Baseline(answers.types.iter().map(|requests| (requests.name.clone(), to_habits(requests))).collect())
+    }
+
+    pub(super) fn habit_of(&self, requests: &RequestType, node: NodeId) -> Habit {
+        let habit = self.0.get(&requests.name).and_then(|habits| habits.get(&node));
+        habit.copied().unwrap_or(Habit::Serves)
+    }
+}
+
+fn list_attempts(requests: &RequestType, node: NodeId) -> Vec<&Attempt> {
+    requests.attempts.iter().filter(|attempt| attempt.node == node).collect()
+}
+
+/// Returns the habit that the attempts on one node show.
+fn find_habit(requests: &RequestType, attempts: &[&Attempt]) -> Option<Habit> {
+    let last = attempts.last()?;
+    let Some(first_success) = attempts.iter().position(|attempt| attempt.is_served()) else {
+        return Some(Habit::Never(last.reply));
+    };
+    let last_success = attempts.iter().rposition(|attempt| attempt.is_served())?;
+    let Some(first_failure) = attempts.get(last_success + 1) else {
+        return Some(find_decline_of_served(attempts).map_or(Habit::Serves, Habit::Varies));
+    };
+
+    let has_served_probe = attempts[last_success].origin == Origin::Probe;
+    let fails_only_probes = first_failure.origin == Origin::Probe && !has_served_probe;
+    if fails_only_probes && !requests.is_repeatable && last.reply != Reply::TimedOut {
+        return Some(Habit::RejectsRepeats(last.reply));
+    }
+
+    let has_come_back = !attempts[first_success..last_success].iter().all(|attempt| attempt.is_served());
+    let varies = last.reply.is_decline() || has_served_probe || has_come_back;
+    Some(if varies { Habit::Varies(last.reply) } else { Habit::Stops })
+}
+
+/// Returns the worst way in which a node has declined a request that it had served before.
+fn find_decline_of_served(attempts: &[&Attempt]) -> Option<Reply> {
+    let mut served = IndexSet::default();
+    let mut worst = None;
+    for attempt in attempts {
+        if attempt.is_served() {
+            served.insert(attempt.content);
+        } else if attempt.reply.is_decline() && served.contains(&attempt.content) {
+            worst = worst.max(Some(attempt.reply));
+        }
+    }
+    worst
+}
