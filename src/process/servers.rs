@@ -123,8 +123,11 @@ pub(super) struct Servers {
     links: Network,
     requests_wait_until: Time,
     patience: Patience,
-    /// The latest time at which a stop or an action has ended, or a server has got ready too late.
+    /// The latest time at which a stop or an action has ended.
     healed_at: Time,
+    /// When the wait for restarted servers began, and when the last one got ready that was not ready then.
+    recovering_since: Time,
+    late_ready_at: Time,
     /// The latest time at which something began to work for which the run has had to wait.
     recovered_at: Time,
     /// Whether deviations or a lossy network disturb the run.
@@ -225,6 +228,8 @@ impl Servers {
             requests_wait_until: Time::ZERO,
             patience: Patience::of(deployment, scenario),
             healed_at: Time::ZERO,
+            recovering_since: Time::ZERO,
+            late_ready_at: Time::ZERO,
             recovered_at: Time::ZERO,
             has_unlisted_faults: !setup.deviations.is_empty()
                 || setup.network.loss != Chance::NEVER

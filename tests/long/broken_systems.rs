@@ -106,7 +106,7 @@ fn system(behaviour: &str, affected: &str, node_count: u32, load: &str) -> Optio
     let workspace = Workspace::with("bytes", &*PROGRAM);
     workspace.shell("cp bytes system && chmod +x system");
     let (variable, client) =
-        if load == HTTP_LOAD { ("HTTP = 1", "") } else { ("", "run = './system client'") };
+        if load.starts_with("http") { ("HTTP = 1", "") } else { ("", "run = './system client'") };
     let file = format!(
         "name = 'table'\ntime_limit = '3s'\nsettle = '1s'\nlogs.never = ['duplicate key']\n\
          [env]\n{variable}\nBEHAVIOUR = '{behaviour}'\nAFFECTED = '{affected}'\n\

@@ -149,7 +149,7 @@ impl<'a, 'c> Examiner<'a, 'c> {
     /// Says how long a system has needed, if that was much longer than `settle`.
     fn warn_of_slow_recovery(&mut self) {
         let mut servers = self.servers();
-        let needed = servers.recovered_at.since(self.run.past.storm_end);
+        let needed = servers.recovered_at.since(self.run.past.storm_end.max(servers.healed_at));
         if needed > self.run.scenario.settle + RECOVERY_TIME && self.result.failures.is_empty() {
             let text = format!(
                 "the system worked again only {} after the faults; to demand that sooner, lower `patience`",

@@ -219,6 +219,8 @@ impl Servers {
             end != ProcessEnd::Exited(0) && excuse.is_none() && !self.nodes[me.index()].is_stopping;
         if is_error && self.run.boot_time.is_some() {
             self.note_error(me, end, now);
+        } else if is_done && !self.nodes[me.index()].is_stopping {
+            self.exits.note_clean_exit(me);
         }
         self.advance_stage(now);
         true

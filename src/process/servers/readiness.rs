@@ -131,9 +131,10 @@ impl Servers {
         let server = &mut self.nodes[node.index()];
         (server.is_ready, server.is_awaited, server.last_end) = (true, false, None);
         // The first `ready` after a restart runs only when `settle` has ended, so its success says nothing about the time.
-        let is_late = server.failed_probe.is_some() || server.ready_at == Some(now);
+        let has_blocked = now > self.recovering_since + PROBE_TIMEOUT;
+        let is_late = server.failed_probe.is_some() || server.ready_at == Some(now) || has_blocked;
         if self.stage == Stage::Recovering && is_late {
-            self.healed_at = now;
+            self.late_ready_at = now;
             self.recovered_at = now;
         }
         self.continue_upgrade(now);
@@ -179,12 +180,12 @@ impl Servers {
 
     /// Returns the end of `settle`. It begins when the last fault has really ended.
     pub(super) fn settled_at(&self) -> Time {
-        self.storm_end.max(self.healed_at) + self.settle
+        self.storm_end.max(self.healed_at).max(self.late_ready_at) + self.settle
     }
 
     /// Returns the time by which the servers must have recovered from the faults.
     pub(super) fn recovery_deadline(&self) -> Time {
-        self.storm_end + self.settle + self.patience.limit
+        self.storm_end.max(self.healed_at) + self.settle + self.patience.limit
     }
 
     /// Notes that something works at `now`, for which the run has waited since `start`.
@@ -216,17 +217,23 @@ impl Servers {
             self.agenda.add(now, Event::Probe(node, server.probe_count));
         }
         self.stage = Stage::Recovering;
-        self.requests_wait_until = self.recovery_deadline();
-        self.agenda.add(self.recovery_deadline(), Event::Deadline(Stage::Recovering));
+        self.recovering_since = now;
+        self.hold_requests_until(self.recovery_deadline());
+    }
+
+    fn hold_requests_until(&mut self, deadline: Time) {
+        self.requests_wait_until = deadline;
+        self.agenda.add(deadline, Event::Deadline(Stage::Recovering));
     }
 
     /// Lets the final requests begin once the system has settled.
     fn release_requests(&mut self, now: Time) {
-        let is_delayed = self.healed_at > self.storm_end;
+        let is_delayed = self.settled_at() > self.storm_end + self.settle;
         self.requests_wait_until = if is_delayed { now.max(self.settled_at()) } else { now };
         // A server that got ready at the last moment may still have to find its leader.
         if self.repeats_until > Time::ZERO {
-            self.repeats_until = self.repeats_until.max(self.requests_wait_until + self.timeout);
+            self.repeats_until =
+                self.repeats_until.max(self.recovery_deadline()).max(self.requests_wait_until + self.timeout);
         }
     }
 
@@ -528,6 +535,13 @@ impl Servers {
         }
         let nodes = self.awaited_nodes();
         if stage == Stage::Recovering {
+            // The deadline moves with the end of each stop and each action.
+            if self.list_unready().iter().any(|node| self.nodes[node.index()].shutdown.is_some()) {
+                return self.hold_requests_until(now + self.patience.limit);
+            }
+            if now < self.recovery_deadline() {
+                return self.hold_requests_until(self.recovery_deadline());
+            }
             self.stage = Stage::Running;
         }
         let Some(&node) = nodes.first() else { return };

@@ -8,6 +8,7 @@ use crate::deployment::http::HttpRequest;
 
 mod answers;
 mod baseline;
+mod series;
 #[cfg(test)]
 mod tests;
 
@@ -15,6 +16,7 @@ pub(super) use answers::{Answers, Attempt, FaultyTime, MIN_WAIT, Reply, RequestT
 use answers::{MIN_SERIES, Origin};
 pub(super) use baseline::Baseline;
 use baseline::Habit;
+pub(super) use series::Series;
 
 /// The state in which a run has ended.
 pub(super) struct Ending {
@@ -126,7 +128,7 @@ struct Comparison<'a> {
 impl Comparison<'_> {
     /// Returns the nodes that do worse than the best one. If that one does not serve, it is listed, too.
     fn list_shortfalls(&self) -> Vec<(NodeId, Severity)> {
-        let last_of = |node: &NodeId| self.requests.latest_on(*node).next();
+        let last_of = |node: &NodeId| self.requests.find_decisive(*node);
         let lasts = Vec::from_iter(self.answers.nodes.iter().filter_map(last_of));
         let Some(best) = lasts.iter().map(|last| last.reply).min() else { return Vec::new() };
         let mut shortfalls = Vec::new();
@@ -180,8 +182,14 @@ impl Comparison<'_> {
 
     /// Returns whether a working node may end with this attempt.
     fn may_be_right(&self, last: &Attempt) -> bool {
+        let is_served_elsewhere = self.answers.nodes.iter().any(|peer| {
+            let other = self.requests.latest_on(*peer).next();
+            other.is_some_and(|other| other.is_served() && other.content == last.content)
+        });
         let is_usual = self.list_habits().any(|habit| match habit {
-            Habit::Varies(reply) => last.reply <= reply,
+            Habit::Deletes => last.reply == Reply::NotFound && !is_served_elsewhere,
+            Habit::Flickers => self.requests.has_served_probe(last.node),
+            Habit::Varies(reply) => last.has_ended_like(reply),
             Habit::RejectsRepeats(reply) => last.reply <= reply && !self.fails_new_requests(last.node),
             Habit::Serves | Habit::Never(_) | Habit::Stops => false,
         });
@@ -194,7 +202,7 @@ impl Comparison<'_> {
         let is_new = |attempt: &&Attempt| {
             attempt.origin == Origin::Load
                 && attempt.sent >= self.answers.healed_at()
-                && attempt.ended.since(attempt.sent) < MIN_WAIT
+                && !attempt.has_waited()
         };
         failures.filter(is_new).count() >= MIN_SERIES
     }

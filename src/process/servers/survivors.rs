@@ -8,7 +8,7 @@ use rumormill_core::internal::{FaultTiming, ProgramFault, WarningKind, WarningTo
 use super::client_processes::ClientProcess;
 use super::clients::QUICK_RETRIES;
 use super::examination::ProbeTarget;
-use super::recovery::MIN_WAIT;
+use super::recovery::{MIN_WAIT, Series};
 use super::{Event, Servers};
 use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
@@ -41,6 +41,7 @@ struct TypeRecord {
     served_at: Time,
     /// Whether a request has had no answer since then.
     has_failed: bool,
+    series: Series,
 }
 
 /// What a client keeps about processes that may not have recovered.
@@ -101,10 +102,11 @@ impl Servers {
     }
 
     /// Returns whether a process has yet to show that it can send a type of request. If it must recover, only a
-    /// success since the last fault shows that.
+    /// series of successes that ends after the last fault shows that.
     fn is_type_unproven(&self, record: TypeRecord, now: Time) -> bool {
         let has_met_fault = self.list_faults_between(record.served_at, now).next().is_some();
-        record.has_failed || (self.deployment.clients.must_recover && has_met_fault)
+        record.has_failed
+            || (self.deployment.clients.must_recover && (has_met_fault || !record.series.is_long_enough()))
     }
 
     fn find_oldest_process(&self, index: usize) -> Option<&ClientProcess> {
@@ -132,9 +134,13 @@ impl Servers {
         if let Some(request) = &client.request {
             let record = types.0.entry(type_tag(&request.body.text)).or_default();
             if activity.error.is_none() {
-                *record = TypeRecord { served_at: activity.asked_at, has_failed: false };
+                record.served_at = activity.asked_at;
+                record.has_failed = false;
+                record.series.add_success();
+            } else if activity.is_unanswered() {
+                record.has_failed = true;
+                record.series.add_failure();
             }
-            record.has_failed |= activity.is_unanswered();
         }
 
         let is_prompt = now.since(activity.asked_at).as_nanos() < self.timeout.as_nanos() / 2;

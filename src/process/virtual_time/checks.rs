@@ -116,8 +116,9 @@ pub(crate) struct Examination {
 
 /// The requests with which a run without faults shows what its nodes do at its end.
 pub(crate) struct ControlPlan {
-    pub(crate) request_types: Vec<String>,
-    /// Maximum number of times that each node gets a request of each type.
+    /// One request of each type that is in doubt.
+    pub(crate) requests: Vec<Body>,
+    /// Maximum number of times that each node gets each of them.
     pub(crate) repeat_count: usize,
 }
 

@@ -3,6 +3,7 @@
 use rumormill_core::internal::WarningKind;
 
 use super::checks::Cluster;
+use super::nodes::Warnings;
 use super::patience::Patience;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
@@ -12,12 +13,12 @@ use crate::scenario::Scenario;
 use crate::workload::{Entry, Outcome, Phase, ReadOrWrite, Verdict};
 
 /// A judge of the run, which can be given another history.
-pub(super) type Rejudge<'a> = &'a dyn Fn(Vec<Entry<Body, Body>>) -> Summary;
+pub(super) type Rejudge<'a> = &'a dyn Fn(Vec<Entry<Body, Body>>) -> (Summary, Warnings);
 
 /// The result of a run whose final reads were right in the end.
 pub(super) struct LatePass {
     pub(super) summary: Summary,
-    pub(super) warning: (String, WarningKind),
+    pub(super) warnings: Warnings,
 }
 
 /// Reads again until the judge accepts the new answers in place of the first ones, or patience ends.
@@ -45,9 +46,10 @@ pub(super) fn read_again(
         }
         history.sort_by_key(|entry| entry.invoked);
 
-        let summary = judge(history.clone());
+        let (summary, mut warnings) = judge(history.clone());
         if summary.verdict == Verdict::Pass {
-            return Some(LatePass { summary, warning: describe_delay(failed, cluster.now()) });
+            warnings.push(describe_delay(failed, time));
+            return Some(LatePass { summary, warnings });
         }
         if has_changed {
             retries.note_other_answer(cluster.now());

@@ -71,7 +71,8 @@ impl Retries {
     /// Returns when to ask again, or `None` if the latest answer counts.
     pub(crate) fn next_time(&self) -> Option<Time> {
         let deadline = self.first_at + self.patience.limit;
-        if !self.is_changing() || self.last_at >= deadline {
+        let is_quiet = self.last_at.since(self.changed_at) >= self.patience.quiet_time();
+        if is_quiet || self.last_at >= deadline {
             return None;
         }
 
@@ -92,9 +93,9 @@ impl Retries {
         self.changed_at = now;
     }
 
-    /// Returns whether the answer has not been the same for long enough.
+    /// Returns whether the latest answer differs from the one before.
     pub(crate) fn is_changing(&self) -> bool {
-        self.last_at.since(self.changed_at) < self.patience.quiet_time()
+        self.changed_at == self.last_at && self.changed_at > self.first_at
     }
 
     /// Returns the time from the first answer to the latest one.

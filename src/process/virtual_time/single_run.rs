@@ -406,17 +406,16 @@ impl SingleRun<'_> {
         let late_pass = Cell::new(None);
         let recovery = self.continue_run(sim, run, Verdict::Fail, &|ended, cluster| {
             let judge = |history| {
-                ended.judge.judge_with_grace(
-                    self.scenario,
-                    Observed { history, ..observed.clone() },
-                    &ended.grace,
-                )
+                let observed = Observed { history, ..observed.clone() };
+                let mut judged = ended.judge.judge_with_grace(self.scenario, observed, &ended.grace);
+                let refusals = excuse_refusals(&mut judged);
+                (judged, Vec::from_iter(refusals))
             };
             late_pass.set(read_again(cluster, summary, self.scenario, patience, &judge));
             Recovery::default()
         });
 
-        if let Some(LatePass { summary: judged, warning }) = late_pass.into_inner() {
+        if let Some(LatePass { summary: judged, warnings: late_warnings }) = late_pass.into_inner() {
             *summary = Summary {
                 storm_end: summary.storm_end,
                 settled: summary.settled,
@@ -425,9 +424,10 @@ impl SingleRun<'_> {
                 aimed_hits: std::mem::take(&mut summary.aimed_hits),
                 disk: summary.disk,
                 untouched: std::mem::take(&mut summary.untouched),
+                warning_kinds: std::mem::take(&mut summary.warning_kinds),
                 ..judged
             };
-            warnings.push(warning);
+            warnings.extend(late_warnings);
         }
         recovery
     }
@@ -442,7 +442,7 @@ impl SingleRun<'_> {
     ) -> Recovery {
         let limit = self.system().deployment().map(|deployment| {
             let patience = Patience::of(deployment, self.scenario);
-            let deadline = run.storm_end + self.scenario.settle + patience.limit;
+            let deadline = sim.now().max(run.storm_end + self.scenario.settle) + patience.limit;
             RecoveryLimit { deadline, advice: patience.advise_on_recovery() }
         });
         let past = PastFaults {

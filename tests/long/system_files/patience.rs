@@ -18,7 +18,7 @@ fn a_backlog_is_not_called_lost() {
     assert_says(&run(&workspace, "test --env PACE=1"), 0, &["the check jobs passed only", "job-"]);
     assert_says(&run(&workspace, "test --env PACE=1000"), 1, &["job-1 was acknowledged, but is not in"]);
     assert_says(
-        &run(&workspace, "test --env PACE=1 --rate 50"),
+        &run(&workspace, "test --settle 9 --env PACE=8"),
         2,
         &["still changed after 60 s (`patience`)"],
     );
@@ -57,6 +57,14 @@ fn a_check_that_passes_only_because_it_has_run_before_fails() {
 }
 
 #[test]
+fn a_check_that_passed_early_runs_again_after_a_late_pass() {
+    let role = "[roles.db]\nrun = 'sleep 4; touch drained repeated; sleep 1000'\nready = 'true'";
+    let checks = "[checks]\nonce = { on = 'db', run = 'test ! -e repeated' }\nall = { on = 'db', run = 'test -e drained' }";
+    let Some(workspace) = system(&format!("{role}\n{checks}")) else { return };
+    assert_says(&run(&workspace, "test"), 1, &["check: once", "the check all passed only"]);
+}
+
+#[test]
 fn every_failing_check_is_a_problem_of_the_run() {
     let checks =
         "[checks]\nfirst = 'echo one is lost; false'\nsecond = 'true'\nthird = 'echo two are late; false'";
@@ -83,13 +91,13 @@ fn a_shop_that_sells_out_during_a_fault_has_recovered() {
         return;
     };
     let pause = r#"{"at": "0s", "for": "1.9s", "fault": {"pause": ["db"]}}"#;
-    assert_says(&run_faults(&workspace, pause), 0, &["that can happen without faults, too"]);
+    assert_says(&run_faults(&workspace, pause), 0, &["can end so without faults, too"]);
 }
 
 #[test]
 fn settle_begins_when_a_stop_has_really_ended() {
     // The server ignores SIGTERM, and needs 0.8 s after its start for what the check wants.
-    let role = "[roles.db]\nrun = 'trap : TERM; trap exit INT; rm -f warm; sleep 0.8; touch warm; while :; do sleep 1000 & wait; done'\nready = 'true'";
+    let role = "[roles.db]\nrun = 'quit() { kill $!; exit; }; trap : TERM; trap quit INT; rm -f warm; sleep 0.8; touch warm; while :; do sleep 1000 & wait; done'\nready = 'true'";
     let check = "[checks]\nwarm = { on = 'db', run = 'test -e warm' }";
     let stop = r#"{"at": "1.5s", "for": "0.1s", "fault": {"stop": {"nodes": ["db"], "grace": "3s"}}}"#;
     let Some(workspace) = system(&format!("{role}\n{check}")) else { return };

@@ -69,17 +69,28 @@ struct FailingCheck {
     retries: Retries,
 }
 
+/// A check that has passed.
+struct PassedCheck {
+    name: &'static str,
+    check: &'static Check,
+    at: Time,
+    /// Why it proves little, in words that follow its name.
+    doubt: Option<String>,
+}
+
+/// The latest results of the checks.
+#[derive(Default)]
+struct Results {
+    passed: Vec<PassedCheck>,
+    failing: Vec<FailingCheck>,
+}
+
 impl FailingCheck {
     fn next_time(&self) -> Option<Time> {
         match self.timed.failure.outlook {
             Outlook::Final => None,
             Outlook::Lagging | Outlook::Open => self.retries.next_time(),
         }
-    }
-
-    /// Returns whether the first attempt may have made a later one pass, as one does that empties a queue.
-    fn may_change_system(&self) -> bool {
-        self.check.command().is_some() && !self.check.equal && !self.check.demand.is_about_writes()
     }
 }
 
@@ -89,13 +100,15 @@ impl Examiner<'_, '_> {
             return self.wait_until(self.run.past.storm_end + self.run.scenario.settle);
         }
 
-        let mut failing = Vec::new();
-        let outcome = self.run_until_decided(&mut failing);
-        for check in failing {
-            self.record_failure(check);
+        let mut results = Results::default();
+        let outcome = self.run_until_decided(&mut results);
+        results.passed.sort_by_key(|passed| self.deployment.checks.get_index_of(passed.name));
+        for passed in results.passed {
+            self.record_pass(passed.name, passed.doubt);
         }
-        let position_of = |name: &&str| self.deployment.checks.get_index_of(*name);
-        self.servers().run.incidents.passed_checks.sort_by_key(position_of);
+        for failing in results.failing {
+            self.record_failure(failing);
+        }
         outcome
     }
 
@@ -113,26 +126,71 @@ impl Examiner<'_, '_> {
         Ok(names)
     }
 
-    /// Leaves in `failing` the checks that have not passed, also if the simulation stops.
-    fn run_until_decided(&mut self, failing: &mut Vec<FailingCheck>) -> Result<(), Stopped> {
+    /// Fills `results`, also if the simulation stops.
+    fn run_until_decided(&mut self, results: &mut Results) -> Result<(), Stopped> {
         let mut history = self.prepare_checks()?;
         for (name, check) in &self.deployment.checks {
             match self.attempt(name, check, &history)? {
-                Answer::Right(doubt) => self.record_pass(name, doubt),
-                Answer::Wrong(wrong) => failing.push(self.begin_retries(name, check, *wrong)),
+                Answer::Right(doubt) => {
+                    results.passed.push(PassedCheck { name, check, at: self.now(), doubt })
+                }
+                Answer::Wrong(wrong) => results.failing.push(self.begin_retries(name, check, *wrong)),
                 Answer::Missing => {}
             }
         }
 
+        let early_count = results.passed.len();
+        self.retry_failing(results, &mut history)?;
+        if results.passed.len() > early_count {
+            self.repeat_early_passes(results, &mut history)?;
+            self.retry_failing(results, &mut history)?;
+        }
+        Ok(())
+    }
+
+    fn retry_failing(&mut self, results: &mut Results, history: &mut CheckedHistory) -> Result<(), Stopped> {
         loop {
+            let failing = &mut results.failing;
             let times =
                 failing.iter().enumerate().filter_map(|(index, check)| Some((check.next_time()?, index)));
             let Some((time, index)) = times.min() else { return Ok(()) };
             self.wait_until(time)?;
-            if self.retry(&mut failing[index], &mut history)? {
+            if let Some(passed) = self.retry(&mut failing[index], history)? {
                 failing.remove(index);
+                results.passed.push(passed);
             }
         }
+    }
+
+    /// Repeats the checks that passed before the last one did, since they saw a system that had not settled.
+    fn repeat_early_passes(
+        &mut self,
+        results: &mut Results,
+        history: &mut CheckedHistory,
+    ) -> Result<(), Stopped> {
+        let settled_at = results.passed.last().map_or(Time::ZERO, |last| last.at);
+        for index in (0..results.passed.len()).rev() {
+            let PassedCheck { name, check, at, .. } = results.passed[index];
+            if at >= settled_at {
+                continue;
+            }
+
+            let start = self.now();
+            if let Answer::Wrong(wrong) = self.attempt_again(name, check, history)?
+                && (check.command().is_none() || !self.passes_at_first_attempt(name, start))
+            {
+                results.passed.remove(index);
+                results.failing.push(self.begin_retries(name, check, *wrong));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether a check passes in a second run, in which it begins only at `start`.
+    ///
+    /// An earlier attempt of a command may have changed its result, for example by emptying a queue.
+    fn passes_at_first_attempt(&self, name: &str, start: Time) -> bool {
+        self.run.run_with_late_checks(start).iter().any(|passed| passed == name)
     }
 
     /// Waits until the system has settled, also after requests that had to wait for their client.
@@ -165,18 +223,34 @@ impl Examiner<'_, '_> {
         }
     }
 
-    /// Runs a check once more. Returns whether it has passed.
-    fn retry(&mut self, failing: &mut FailingCheck, history: &mut CheckedHistory) -> Result<bool, Stopped> {
+    /// Runs a check once more, and returns it if it has passed.
+    fn retry(
+        &mut self,
+        failing: &mut FailingCheck,
+        history: &mut CheckedHistory,
+    ) -> Result<Option<PassedCheck>, Stopped> {
+        let FailingCheck { name, check, .. } = *failing;
         let start = self.now();
-        if let Some(template) = failing.check.request() {
-            self.repeat_reads(template, history)?;
-        } else if failing.timed.failure.cited.is_empty() {
+        if check.command().is_some() && failing.timed.failure.cited.is_empty() {
             // The command may have lacked a connection or a lock that a frozen client holds.
             self.servers().release_frozen(start);
         }
 
-        match self.attempt(failing.name, failing.check, history)? {
-            Answer::Right(doubt) => return Ok(self.accept_late_pass(failing, doubt, start)),
+        match self.attempt_again(name, check, history)? {
+            Answer::Right(doubt)
+                if check.command().is_none() || self.passes_at_first_attempt(name, start) =>
+            {
+                self.warn_of_late_pass(failing, start);
+                return Ok(Some(PassedCheck { name, check, at: self.now(), doubt }));
+            }
+            Answer::Right(_) => {
+                let text = format!(
+                    "the check {} passed when it was repeated, but not in a second run in which it began that late",
+                    printable(name)
+                );
+                self.servers().run.check_warnings.push((text, WarningKind::of(&("unconfirmed pass", name))));
+                failing.timed.failure.outlook = Outlook::Final;
+            }
             Answer::Wrong(wrong) if wrong.failure.problem.text != failing.timed.failure.problem.text => {
                 failing.retries.note_other_answer(self.now());
                 failing.timed = TimedFailure::now(wrong.failure, self.cluster);
@@ -192,28 +266,17 @@ impl Examiner<'_, '_> {
             }
             Answer::Wrong(_) | Answer::Missing => failing.retries.note_same_answer(self.now()),
         }
-        Ok(false)
+        Ok(None)
     }
 
-    /// Records a pass of the attempt that began at `start`, unless only the earlier attempts explain it.
-    /// Returns whether it counts.
-    fn accept_late_pass(&mut self, failing: &mut FailingCheck, doubt: Option<String>, start: Time) -> bool {
-        let name = printable(failing.name);
-        if failing.may_change_system()
-            && !self.run.run_with_late_checks(start).contains(&failing.name.to_owned())
-        {
-            failing.timed.failure.outlook = Outlook::Final;
-            return false;
-        }
-
+    fn warn_of_late_pass(&self, failing: &FailingCheck, at: Time) {
         let text = format!(
-            "the check {name} passed only {} after the faults. When `settle` had ended, it said: {}",
-            format_span(start.since(self.run.past.storm_end)),
+            "the check {} passed only {} after the faults. At first it said: {}",
+            printable(failing.name),
+            format_span(at.since(self.run.past.storm_end)),
             failing.first_sentence
         );
         self.servers().run.check_warnings.push((text, WarningKind::of(&("late pass", failing.name))));
-        self.record_pass(failing.name, doubt);
-        true
     }
 
     fn record_pass(&mut self, name: &'static str, doubt: Option<String>) {
@@ -235,14 +298,16 @@ impl Examiner<'_, '_> {
             run.incidents.add_quote(heading.to_owned(), lines);
         }
         if first_sentence != failure.problem.text {
-            run.incidents
-                .add_quote(format!("When `settle` had ended, the check {name} said"), vec![first_sentence]);
+            run.incidents.add_quote(format!("At first the check {name} said"), vec![first_sentence]);
         }
 
-        let is_at_limit = retries.is_changing() && retries.next_time().is_none();
-        let limit = self.patience.name_limit();
+        // The retries have ended early if the simulation could not go on.
+        let limit = match retries.next_time() {
+            Some(_) => format_span(retries.waited()),
+            None => self.patience.name_limit(),
+        };
         match failure.outlook {
-            Outlook::Lagging if is_at_limit => {
+            Outlook::Lagging if retries.is_changing() => {
                 let text = format!(
                     "the check {name} has not passed, but its listing still changed after {limit}: {}",
                     failure.problem.text
@@ -250,7 +315,7 @@ impl Examiner<'_, '_> {
                 failure.problem = Problem::new(ViolationKind::UndecidedCheck, text);
                 failure.identity = name;
             }
-            Outlook::Open if is_at_limit => {
+            Outlook::Open if retries.is_changing() => {
                 let text = format!("the answer of the check {name} still changed after {limit}");
                 run.check_warnings.push((text, WarningKind::of(&("changing answer", name))));
             }
@@ -284,6 +349,18 @@ impl Examiner<'_, '_> {
             }
         }
         Ok(())
+    }
+
+    fn attempt_again(
+        &mut self,
+        name: &'static str,
+        check: &Check,
+        history: &mut CheckedHistory,
+    ) -> Result<Answer, Stopped> {
+        if let Some(template) = check.request() {
+            self.repeat_reads(template, history)?;
+        }
+        self.attempt(name, check, history)
     }
 
     fn attempt(

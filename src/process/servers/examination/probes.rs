@@ -117,11 +117,6 @@ impl Examiner<'_, '_> {
             || self.deployment.role_ids().any(|role| self.run.excuses_role(role, self.deployment))
     }
 
-    /// Returns the time after which a probe that begins now fails the run.
-    fn find_deadline(&self) -> Time {
-        self.servers().recovery_deadline().max(self.now() + MIN_PROBE_TIME)
-    }
-
     /// Waits until each server is ready once more, and has stayed up. Returns those that have not.
     fn await_servers(&mut self, ending: &Ending) -> Result<Vec<DownServer>, Stopped> {
         let start = self.now();
@@ -149,15 +144,15 @@ impl Examiner<'_, '_> {
                     .map(|node| DownServer { node: *node, may_exit: servers.role_of(*node).may_exit }),
             );
             let is_only_warning = ending.has_lasting_faults || down.iter().all(|server| server.may_exit);
-            let is_overdue = is_only_warning || now >= servers.recovery_deadline();
-            if is_overdue && now >= start + MIN_PROBE_TIME {
-                // A server that is up, and has not crashed since the probes began, has done all that time allowed.
-                let is_down =
-                    |node: NodeId| unready.contains(&node) || servers.exits.has_crashed_since(node, start);
+            if now >= start + if is_only_warning { MIN_PROBE_TIME } else { self.patience.limit } {
+                // A server that is up again after one crash has done all that time allowed.
+                let is_down = |node: NodeId| {
+                    unready.contains(&node) || servers.exits.count_crashes_since(node, start) > 1
+                };
                 return Ok(down.into_iter().filter(|server| is_down(server.node)).collect());
             }
 
-            if now >= start + MAX_WAIT_BESIDE_FROZEN {
+            if now >= start + MAX_WAIT_BESIDE_FROZEN && nodes.iter().any(|node| unready.contains(node)) {
                 servers.release_frozen(now);
             }
             for node in &nodes {
@@ -215,12 +210,12 @@ impl Examiner<'_, '_> {
     /// Repeats requests in rounds, until no doubt about a node is left or its time is over.
     fn probe_nodes(&mut self, probed: &mut Probed) -> Result<(), Stopped> {
         let start = self.now();
-        let deadline = self.find_deadline();
+        let deadline = start + self.patience.limit;
         let mut pause = FIRST_PAUSE;
         for round in 0.. {
             let round_start = self.now();
             self.ask_round(&mut probed.ending.answers, round, deadline)?;
-            let is_brief = round_start < start + MIN_PROBE_TIME;
+            let is_brief = round_start < deadline.min(start + MIN_PROBE_TIME);
             if !is_brief && probed.control.is_none() && self.run.has_faults() {
                 probed.control = self.run_control(probed);
             }
@@ -237,6 +232,17 @@ impl Examiner<'_, '_> {
                 Some(_) if round_start >= deadline => break,
                 Some(_) => {}
             }
+            // A node that serves must show a series of successes, which needs no pauses.
+            let is_serving = |doubt: &Doubt| match doubt.symptom {
+                Symptom::SilentNode(index) | Symptom::UnservedType(index) | Symptom::Unproven(index) => {
+                    doubt.nodes.iter().all(|node| probed.ending.answers.types[index].is_serving(*node))
+                }
+                Symptom::DownServer | Symptom::StuckClient(_) => true,
+            };
+            if doubts.iter().all(is_serving) {
+                continue;
+            }
+
             let until_deadline = deadline.since(self.now());
             self.pause(stretch_pause(pause, self.now().since(start)).min(until_deadline))?;
             pause = (pause + pause).min(LONG_PAUSE);
@@ -252,31 +258,18 @@ impl Examiner<'_, '_> {
         for index in 0..answers.types.len() {
             let nodes = answers.list_unproven_nodes(&answers.types[index]);
             let requests = &mut answers.types[index];
-            let is_failing =
-                |node: &&NodeId| requests.latest_on(**node).next().is_some_and(|last| !last.is_served());
-            let Some(first) = nodes.iter().find(is_failing).or(nodes.first()) else { continue };
+            let Some(first) = requests.find_failing_node(&nodes).or(nodes.first().copied()) else { continue };
             if !std::mem::replace(&mut has_replaced_clients, true) {
                 self.servers().replace_failed_processes(self.now());
             }
 
             let timeout = extended.min(deadline.since(self.now())).max(base);
-            self.probe(&requests.choose_request(*first, round), requests, &nodes, timeout)?;
-        }
-        Ok(())
-    }
-
-    /// Sends a request of this type to the nodes, and adds their answers to it.
-    fn probe(
-        &mut self,
-        request: &Body,
-        requests: &mut RequestType,
-        nodes: &[NodeId],
-        timeout: Span,
-    ) -> Result<(), Stopped> {
-        self.announce(requests);
-        let first_position = self.cluster.history().len();
-        for (entry, position) in self.ask(request, nodes, timeout)?.iter().zip(first_position..) {
-            requests.add(Attempt::of_probe(position, entry));
+            self.announce(requests);
+            let first_position = self.cluster.history().len();
+            let entries = self.ask(&requests.choose_request(first, round), &nodes, timeout)?;
+            for (entry, position) in entries.iter().zip(first_position..) {
+                requests.add(Attempt::of_probe(position, entry));
+            }
         }
         Ok(())
     }
@@ -293,14 +286,12 @@ impl Examiner<'_, '_> {
             return None;
         }
 
-        let has_doubt = |requests: &&RequestType| !answers.list_unproven_nodes(requests).is_empty();
+        let find_failing_request = |requests: &RequestType| {
+            let node = requests.find_failing_node(&answers.list_unproven_nodes(requests))?;
+            Some(requests.choose_known_request(node).clone())
+        };
         let plan = ControlPlan {
-            request_types: answers
-                .types
-                .iter()
-                .filter(has_doubt)
-                .map(|requests| requests.name.clone())
-                .collect(),
+            requests: answers.types.iter().filter_map(find_failing_request).collect(),
             // The faults may have left a stock or a queue emptier, by at most one for each such request.
             repeat_count: (2 + answers.count_differing_requests()).min(MAX_CONTROL_REPEATS),
         };
@@ -314,32 +305,42 @@ impl Examiner<'_, '_> {
         Some(Baseline::of_run(&Answers::new(of_run.chain(of_probes).collect(), answers.nodes.clone(), None)))
     }
 
-    /// Repeats each type of the plan on each node until it fails there.
+    /// Runs the checks, whose commands may change the state, and then repeats each request of the plan.
     pub(super) fn follow_plan(&mut self, plan: &ControlPlan) -> ControlHistory {
         let run: Vec<Entry<Body, Body>> = self.servers().outcomes.with_serving_nodes(&self.cluster.history());
-        let mut answers = self.begin_requests();
-        answers.types.retain(|requests| plan.request_types.contains(&requests.name));
         // A program that dies of a duplicate ends the probes, and the history shows that as a failure.
-        _ = answers.types.iter_mut().try_for_each(|requests| self.exhaust(requests, &answers.nodes, plan));
+        _ = self.list_passing_checks(Time::ZERO).and_then(|_| {
+            let answers = self.begin_requests();
+            answers.types.iter().for_each(|requests| self.announce(requests));
+            plan.requests
+                .iter()
+                .try_for_each(|request| self.exhaust(request, &answers.nodes, plan.repeat_count))
+        });
         ControlHistory { probes: self.cluster.history()[run.len()..].to_vec(), run }
     }
 
-    fn exhaust(
-        &mut self,
-        requests: &mut RequestType,
-        nodes: &[NodeId],
-        plan: &ControlPlan,
-    ) -> Result<(), Stopped> {
-        self.servers().replace_failed_processes(self.now());
+    /// Repeats a request on each node until it fails there, also after a pause.
+    fn exhaust(&mut self, request: &Body, nodes: &[NodeId], repeat_count: usize) -> Result<(), Stopped> {
         let mut serving = nodes.to_vec();
-        for _ in 0..plan.repeat_count {
-            for node in serving.clone() {
-                let request = requests.find_good_request(node).clone();
-                self.probe(&request, requests, &[node], self.run.scenario.timeout)?;
+        for _ in 0..repeat_count {
+            let mut failing = self.list_failing_nodes(request, &serving)?;
+            if !failing.is_empty() {
+                // The pace of the probes may have met a limit on the rate.
+                self.pause(LONG_PAUSE)?;
+                failing = self.list_failing_nodes(request, &failing)?;
             }
-            serving.retain(|node| requests.latest_on(*node).next().is_some_and(Attempt::is_served));
+            serving.retain(|node| !failing.contains(node));
+            if serving.is_empty() {
+                break;
+            }
         }
         Ok(())
+    }
+
+    fn list_failing_nodes(&mut self, request: &Body, nodes: &[NodeId]) -> Result<Vec<NodeId>, Stopped> {
+        self.servers().replace_failed_processes(self.now());
+        let entries = self.ask(request, nodes, self.run.scenario.timeout)?;
+        Ok(entries.iter().filter(|entry| Reply::of(entry) != Reply::Served).map(|entry| entry.node).collect())
     }
 
     /// Records a doubt as a failure or as a warning.
@@ -400,7 +401,7 @@ impl Examiner<'_, '_> {
     fn describe_unserved(&self, doubt: &Doubt, requests: &RequestType) -> CheckFailure {
         let name = shorten_line(requests.name.as_bytes());
         let names = abbreviate_nodes(&doubt.nodes);
-        let last = requests.latest_on(doubt.nodes[0]).next().expect("the node was asked");
+        let last = requests.find_decisive(doubt.nodes[0]).expect("the node was asked");
         let outcome = format!("at {}, `{name}` still {}", format_time(last.sent), last.words);
 
         let mut advice = String::new();
@@ -426,6 +427,12 @@ impl Examiner<'_, '_> {
                     "in the end, {names} declined `{name}`, which works without faults: {outcome}{advice}"
                 ),
             ),
+            Symptom::UnservedType(_) if requests.has_served_probe(last.node) => (
+                format!("no answer to {name}"),
+                format!(
+                    "in the end, {names} kept failing some `{name}`, but not without faults: {outcome}{advice}"
+                ),
+            ),
             Symptom::UnservedType(_) => (
                 format!("no answer to {name}"),
                 format!("in the end, {names} answered other requests, but no `{name}`: {outcome}{advice}"),
@@ -433,7 +440,7 @@ impl Examiner<'_, '_> {
             Symptom::Unproven(_) | Symptom::DownServer | Symptom::StuckClient(_) => (
                 format!("{name} is unproven"),
                 format!(
-                    "not checked: whether `{name}` works again on {names}: {outcome}, but that can happen without faults, too"
+                    "not checked: whether `{name}` works again on {names}: {outcome}, but repeated requests can end so without faults, too"
                 ),
             ),
         };

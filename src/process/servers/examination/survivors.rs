@@ -8,7 +8,7 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::rounded::format_time;
 use crate::base::time::Span;
 use crate::process::Body;
-use crate::process::servers::recovery::{Answers, Attempt, Ending, Reply, RequestType, Severity};
+use crate::process::servers::recovery::{Attempt, Ending, Reply, RequestType, Severity};
 use crate::process::servers::survivors::HungProcess;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::checks::{CheckFailure, Outlook};
@@ -67,14 +67,14 @@ impl Examiner<'_, '_> {
         for (index, node) in nodes.into_iter().enumerate() {
             self.servers().probe_target = Some(ProbeTarget::Client(index));
             let mut stuck = None;
-            for (rank, (requests, request)) in list_requests(&ending.answers, node).enumerate() {
+            for (rank, (requests, request)) in list_requests(ending, node).enumerate() {
                 let servers = self.servers();
                 let is_needed = servers.has_unproven_survivor(index, self.now())
                     && (rank == 0 || servers.must_survivor_repeat(index, &requests.name, self.now()));
                 drop(servers);
                 if is_needed && stuck.is_none() {
                     self.announce(requests);
-                    stuck = self.ask_survivor(index, node, request)?;
+                    stuck = self.ask_survivor(index, node, requests, request)?;
                 }
             }
             if let Some(stuck) = self.find_hung_process(index).or(stuck) {
@@ -103,17 +103,19 @@ impl Examiner<'_, '_> {
         Some(StuckClient { number: client.number, node: client.node, words, cited })
     }
 
-    /// Repeats a request until the survivor of a client succeeds or exits, or its time is over.
+    /// Repeats a request until the survivor of a client has shown that it can send it, or exits, or its time is over.
     fn ask_survivor(
         &mut self,
         index: usize,
         node: NodeId,
+        requests: &RequestType,
         request: &Body,
     ) -> Result<Option<StuckClient>, Stopped> {
         let timeout = self.run.scenario.timeout;
         let limit = if self.deployment.clients.must_recover { self.patience.limit } else { RECOVERY_TIME };
         let start = self.now();
-        for failure_count in 1.. {
+        let mut failure_count = 0;
+        loop {
             let now = self.now();
             if !self.servers().has_unproven_survivor(index, now) {
                 break;
@@ -122,18 +124,28 @@ impl Examiner<'_, '_> {
             let entry = self.ask(request, &[node], limit.max(timeout))?.remove(0);
             let attempt = Attempt::of_probe(self.cluster.history().len() - 1, &entry);
             if attempt.is_served() {
-                self.servers().note_recovery_since(start, now);
+                let mut servers = self.servers();
+                servers.note_recovery_since(start, now);
+                if servers.must_survivor_repeat(index, &requests.name, self.now()) {
+                    continue;
+                }
                 break;
             }
 
+            failure_count += 1;
             let is_last = attempt.reply == Reply::TimedOut || now >= start + limit;
-            if (is_last || failure_count == FAILURES_BEFORE_CONTROL)
-                && !self.does_new_process_succeed(index, node, request)?
-            {
-                self.warn_of_unchecked_clients(
-                    "a new process fails a repeated request, too; add a read to the load",
-                );
-                break;
+            if is_last || failure_count == FAILURES_BEFORE_CONTROL {
+                match self.ask_new_process(index, node, request)? {
+                    Reply::Served => {}
+                    // The node may be a follower.
+                    Reply::Refused if attempt.reply == Reply::Refused => break,
+                    Reply::Refused | Reply::NotFound | Reply::Failed | Reply::TimedOut => {
+                        self.warn_of_unchecked_clients(
+                            "a new process fails a repeated request, too; add a read to the load",
+                        );
+                        break;
+                    }
+                }
             }
             if is_last {
                 let words = format!("at {}, it still {}", format_time(now), attempt.words);
@@ -145,24 +157,23 @@ impl Examiner<'_, '_> {
         Ok(None)
     }
 
-    fn does_new_process_succeed(
-        &mut self,
-        index: usize,
-        node: NodeId,
-        request: &Body,
-    ) -> Result<bool, Stopped> {
+    fn ask_new_process(&mut self, index: usize, node: NodeId, request: &Body) -> Result<Reply, Stopped> {
         self.servers().stop_awaiting_late_response(index, self.now());
         self.servers().replace_process(index, self.now());
         let entries = self.ask(request, &[node], self.run.scenario.timeout)?;
-        Ok(Reply::of(&entries[0]) == Reply::Served)
+        Ok(Reply::of(&entries[0]))
     }
 }
 
 /// Returns a request of each type that a node has served since the faults. Those that can be repeated come first.
-fn list_requests(answers: &Answers, node: NodeId) -> impl Iterator<Item = (&RequestType, &Body)> {
+///
+/// If clients must recover, a refusal counts, too, since it may come from the client alone.
+fn list_requests(ending: &Ending, node: NodeId) -> impl Iterator<Item = (&RequestType, &Body)> {
+    let answers = &ending.answers;
+    let worst = if ending.must_clients_recover { Reply::Refused } else { Reply::Served };
     answers.types.iter().filter_map(move |requests| {
-        let success = requests.latest_on(node).find(|attempt| attempt.is_served())?;
-        (answers.nodes.contains(&node) && success.sent >= answers.healed_at())
-            .then_some((requests, &success.request))
+        let answer = requests.latest_on(node).find(|attempt| attempt.reply <= worst)?;
+        let request = if answer.is_served() { &answer.request } else { requests.choose_known_request(node) };
+        (answers.nodes.contains(&node) && answer.sent >= answers.healed_at()).then_some((requests, request))
     })
 }

@@ -30,6 +30,8 @@ pub(crate) struct Exits {
 struct Record {
     started_at: Time,
     crashes: Vec<Crash>,
+    /// Whether the server has exited with status 0 since its last crash, as a periodic job does.
+    has_finished: bool,
 }
 
 struct Crash {
@@ -80,8 +82,13 @@ impl Exits {
         self.records[node.index()].started_at = now;
     }
 
+    pub(crate) fn note_clean_exit(&mut self, node: NodeId) {
+        self.records[node.index()].has_finished = true;
+    }
+
     pub(crate) fn note_crash(&mut self, node: NodeId, end: ProcessEnd, cause: Cause, now: Time) {
         let record = &mut self.records[node.index()];
+        record.has_finished = false;
         record.crashes.push(Crash { at: now, end, uptime: now.since(record.started_at), cause });
     }
 
@@ -95,17 +102,19 @@ impl Exits {
     ///
     /// One crash under a fault is no reason for that doubt.
     pub(crate) fn is_watched(&self, node: NodeId, now: Time) -> bool {
-        let Record { started_at, crashes } = &self.records[node.index()];
+        let Record { started_at, crashes, has_finished } = &self.records[node.index()];
         let Some(last) = crashes.last() else { return false };
         let is_suspect = crashes.len() > 1 || last.cause == Cause::Unexplained;
-        is_suspect && (last.at >= *started_at || now.since(*started_at) <= last.uptime + last.uptime)
+        is_suspect
+            && !has_finished
+            && (last.at >= *started_at || now.since(*started_at) <= last.uptime + last.uptime)
     }
 
-    pub(crate) fn has_crashed_since(&self, node: NodeId, time: Time) -> bool {
-        self.records[node.index()].crashes.last().is_some_and(|last| last.at >= time)
+    pub(crate) fn count_crashes_since(&self, node: NodeId, time: Time) -> usize {
+        self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time).count()
     }
 
-    /// Returns words such as "its server exited with status 1 at 8 s, and crashed 3 times since the faults".
+    /// Returns words such as "its server crashed 3 times after the faults, and last exited with status 1 at 8 s".
     pub(crate) fn describe_crashes_since(&self, node: NodeId, time: Time) -> Option<String> {
         let crashes =
             Vec::from_iter(self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time));

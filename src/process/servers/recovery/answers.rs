@@ -2,6 +2,7 @@
 
 use rumormill_core::internal::describes_state;
 
+use super::series::Series;
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -65,6 +66,8 @@ pub(crate) struct RequestType {
     pub(crate) attempts: Vec<Attempt>,
     /// Whether a request can be sent again. Otherwise an error may only mean "duplicate".
     pub(crate) is_repeatable: bool,
+    /// The end of the last fault, or time 0.
+    healed_at: Time,
     /// The contents that each node has served.
     served: IndexSet<(NodeId, u64)>,
 }
@@ -156,13 +159,24 @@ impl Attempt {
     pub(crate) fn is_served(&self) -> bool {
         self.reply == Reply::Served
     }
+
+    pub(super) fn has_waited(&self) -> bool {
+        self.ended.since(self.sent) >= MIN_WAIT
+    }
+
+    /// Returns whether it has ended as a request does that gets this reply. Probes have longer timeouts than others.
+    pub(super) fn has_ended_like(&self, reply: Reply) -> bool {
+        self.reply == reply
+            || (self.reply == Reply::Refused && reply == Reply::NotFound)
+            || (reply == Reply::TimedOut && self.has_waited())
+    }
 }
 
 impl RequestType {
-    fn new(name: String, attempts: Vec<Attempt>) -> RequestType {
+    fn new(name: String, attempts: Vec<Attempt>, healed_at: Time) -> RequestType {
         let is_repeatable = attempts.iter().all(|attempt| is_safe_to_repeat(&attempt.request));
         let mut requests =
-            RequestType { name, attempts: Vec::new(), is_repeatable, served: IndexSet::default() };
+            RequestType { name, attempts: Vec::new(), is_repeatable, healed_at, served: IndexSet::default() };
         for attempt in attempts {
             requests.add(attempt);
         }
@@ -182,8 +196,46 @@ impl RequestType {
         self.attempts.iter().rev().filter(move |attempt| attempt.node == node)
     }
 
+    /// Returns the attempt that stands for a node's state: its latest one, unless an earlier failure still counts.
+    ///
+    /// One success does not show that a shard or a pool has recovered. So after the faults a failure counts until the
+    /// node has served that very request again, and a series of requests.
+    pub(crate) fn find_decisive(&self, node: NodeId) -> Option<&Attempt> {
+        let last = self.latest_on(node).next()?;
+        if !self.is_repeatable || !last.is_served() {
+            return Some(last);
+        }
+
+        let mut series = Series::default();
+        let mut last_failure = None;
+        let mut open_failures = IndexMap::default();
+        for attempt in
+            self.attempts.iter().filter(|attempt| attempt.node == node && attempt.sent >= self.healed_at)
+        {
+            if attempt.reply < Reply::Failed {
+                series.add_success();
+                open_failures.swap_remove(&attempt.content);
+            } else if self.was_served(attempt) {
+                series.add_failure();
+                last_failure = Some(attempt);
+                open_failures.insert(attempt.content, attempt);
+            }
+        }
+        let in_short_series = if series.is_long_enough() { None } else { last_failure };
+        open_failures.into_values().next_back().or(in_short_series).or(Some(last))
+    }
+
     pub(super) fn last_reply_of(&self, node: NodeId) -> Option<Reply> {
-        self.latest_on(node).next().map(|attempt| attempt.reply)
+        self.find_decisive(node).map(|attempt| attempt.reply)
+    }
+
+    /// Returns whether the latest request to a node was a probe, and has succeeded.
+    pub(crate) fn is_serving(&self, node: NodeId) -> bool {
+        self.latest_on(node).next().is_some_and(|last| last.is_served() && last.origin == Origin::Probe)
+    }
+
+    pub(crate) fn has_served_probe(&self, node: NodeId) -> bool {
+        self.latest_on(node).any(|attempt| attempt.is_served() && attempt.origin == Origin::Probe)
     }
 
     /// Returns whether the node of an attempt has served the same request at some time.
@@ -195,11 +247,21 @@ impl RequestType {
         self.attempts[0].origin == Origin::Load
     }
 
-    /// Returns the latest request that the node has served, or else any node, or else the first one.
-    pub(crate) fn find_good_request(&self, node: NodeId) -> &Body {
+    /// Returns the one of these nodes whose latest request has ended worst, unless all have succeeded.
+    pub(crate) fn find_failing_node(&self, nodes: &[NodeId]) -> Option<NodeId> {
+        let worst = nodes.iter().copied().max_by_key(|node| self.last_reply_of(*node))?;
+        (self.last_reply_of(worst) > Some(Reply::Served)).then_some(worst)
+    }
+
+    /// Returns a request that can succeed: the one that the node fails although it has served it, or else the latest
+    /// that it or any node has served, or else the first one.
+    pub(crate) fn choose_known_request(&self, node: NodeId) -> &Body {
+        let lost = self
+            .find_decisive(node)
+            .filter(|attempt| attempt.reply >= Reply::Failed && self.was_served(attempt));
         let anywhere = self.attempts.iter().rev();
         let success = self.latest_on(node).chain(anywhere).find(|attempt| attempt.is_served());
-        &success.unwrap_or(&self.attempts[0]).request
+        &lost.or(success).unwrap_or(&self.attempts[0]).request
     }
 
     /// Returns the request for a round of probes that begins with this node.
@@ -213,7 +275,7 @@ impl RequestType {
             let unserved = load.filter(|attempt| !served.contains(&attempt.content));
             candidates.extend(unserved.take(MIN_SERIES).map(|attempt| &attempt.request));
         }
-        candidates.push(self.find_good_request(node));
+        candidates.push(self.choose_known_request(node));
         candidates[round % candidates.len()].clone()
     }
 }
@@ -229,12 +291,14 @@ fn is_safe_to_repeat(request: &Body) -> bool {
 
 impl Answers {
     pub(crate) fn new(attempts: Vec<Attempt>, nodes: Vec<NodeId>, faults: Option<FaultyTime>) -> Answers {
+        let healed_at = faults.map_or(Time::ZERO, |faults| faults.end);
         let mut by_name: IndexMap<String, Vec<Attempt>> = IndexMap::default();
         for attempt in attempts {
             by_name.entry(type_tag(&attempt.request.text)).or_default().push(attempt);
         }
-        let mut types =
-            Vec::from_iter(by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts)));
+        let mut types = Vec::from_iter(
+            by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts, healed_at)),
+        );
         types.sort_by_cached_key(|requests| {
             (!requests.is_repeatable, requests.is_in_load(), requests.name.clone())
         });
@@ -259,7 +323,7 @@ impl Answers {
 
     /// Returns the nodes that have yet to show that they answer this type.
     pub(crate) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
-        let find_last = |node: NodeId| requests.latest_on(node).next();
+        let find_last = |node: NodeId| requests.find_decisive(node);
         let lasts = Vec::from_iter(self.nodes.iter().filter_map(|node| find_last(*node)));
         // While one node fails, the others must keep showing that there is nothing to wait for, such as a job.
         if requests.is_repeatable

@@ -10,7 +10,11 @@ pub(super) enum Habit {
     Serves,
     /// It never serves it, like a follower, and gives this reply.
     Never(Reply),
-    /// It serves it only in some states, and otherwise gives this reply, like a shop that is sold out.
+    /// It has not found what it had served before, as for a key that was deleted.
+    Deletes,
+    /// It fails a request now and then, and serves the next one.
+    Flickers,
+    /// It serves it only in some states, and ends with this reply, like a shop that is sold out.
     Varies(Reply),
     /// It serves new requests, and gives this reply to one that it has got before.
     RejectsRepeats(Reply),
@@ -35,14 +39,21 @@ impl Baseline {
         Baseline::collect(answers, |requests, node| {
             let mut early = list_attempts(requests, node);
             early.retain(is_early);
-            if let Some(reply) = find_decline_of_served(&early) {
-                return Some(Habit::Varies(reply));
+            let last = early.last()?;
+            let refusal_count = early.iter().rev().take_while(|attempt| attempt.reply.is_decline()).count();
+            let is_sold_out = refusal_count >= MIN_SERIES
+                && requests.was_served(last)
+                && !requests.latest_on(node).any(|attempt| attempt.is_served() && attempt.sent > last.sent);
+            if is_sold_out {
+                return Some(Habit::Varies(last.reply));
+            }
+            if has_deleted(&early) {
+                return Some(Habit::Deletes);
             }
 
             let is_follower = early.len() >= MIN_SERIES
                 && requests.attempts.iter().filter(is_early).any(Attempt::is_served);
             let has_never_worked = !requests.attempts.iter().any(Attempt::is_served);
-            let last = early.last()?;
             let is_certain =
                 (is_follower || has_never_worked) && !early.iter().any(|attempt| attempt.is_served());
             is_certain.then_some(Habit::Never(last.reply))
@@ -74,7 +85,10 @@ fn find_habit(requests: &RequestType, attempts: &[&Attempt]) -> Option<Habit> {
     };
     let last_success = attempts.iter().rposition(|attempt| attempt.is_served())?;
     let Some(first_failure) = attempts.get(last_success + 1) else {
-        return Some(find_decline_of_served(attempts).map_or(Habit::Serves, Habit::Varies));
+        if attempts.iter().any(|attempt| attempt.origin == Origin::Probe && attempt.reply >= Reply::Failed) {
+            return Some(Habit::Flickers);
+        }
+        return Some(if has_deleted(attempts) { Habit::Deletes } else { Habit::Serves });
     };
 
     let has_served_probe = attempts[last_success].origin == Origin::Probe;
@@ -88,16 +102,15 @@ fn find_habit(requests: &RequestType, attempts: &[&Attempt]) -> Option<Habit> {
     Some(if varies { Habit::Varies(last.reply) } else { Habit::Stops })
 }
 
-/// Returns the worst way in which a node has declined a request that it had served before.
-fn find_decline_of_served(attempts: &[&Attempt]) -> Option<Reply> {
+/// Returns whether a node has not found what it had served before.
+fn has_deleted(attempts: &[&Attempt]) -> bool {
     let mut served = IndexSet::default();
-    let mut worst = None;
     for attempt in attempts {
         if attempt.is_served() {
             served.insert(attempt.content);
-        } else if attempt.reply.is_decline() && served.contains(&attempt.content) {
-            worst = worst.max(Some(attempt.reply));
+        } else if attempt.reply == Reply::NotFound && served.contains(&attempt.content) {
+            return true;
         }
     }
-    worst
+    false
 }

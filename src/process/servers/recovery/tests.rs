@@ -93,7 +93,7 @@ fn compare(load: Load, run: &[&str], control: &[&str]) -> Option<Severity> {
 
 #[test]
 fn what_works_without_faults_must_work_again_whatever_the_error() {
-    assert_eq!(compare(Load::Same, &["ss|ffS"], &["ssssSS"]), None);
+    assert_eq!(compare(Load::Same, &["ss|ffsSS"], &["ssssSS"]), None);
     for run in ["ss|rR", "ss|nN", "ss|fF", "ss|tT", "|fF"] {
         assert_eq!(compare(Load::Same, &[run], &["ssssSS"]), Some(Severity::Failure), "{run}");
     }
@@ -129,6 +129,27 @@ fn a_reply_that_the_same_requests_get_without_faults_is_no_failure_but_a_worse_o
     }
     let empty_queue = ["ssssSST"];
     assert_eq!(compare(Load::Same, &["ss|tT"], &empty_queue), Some(Severity::Warning));
+    assert_eq!(compare(Load::Same, &["ss|fF"], &empty_queue), Some(Severity::Failure));
+}
+
+#[test]
+fn a_key_that_was_deleted_once_excuses_no_node_that_lacks_what_another_serves() {
+    let control = ["snsSS", "snsSS"];
+    assert_eq!(compare(Load::Same, &["sn|N", "sn|N"], &control), Some(Severity::Warning));
+    assert_eq!(compare(Load::Same, &["sn|S", "sn|N"], &control), Some(Severity::Failure));
+}
+
+#[test]
+fn a_node_that_fails_at_intervals_has_not_recovered_unless_it_does_so_without_faults() {
+    assert_eq!(compare(Load::Same, &["ss|fsfsFS"], &["ssssSS"]), Some(Severity::Failure));
+    assert_eq!(compare(Load::Same, &["ss|fsssfsSSS"], &["ssssSS"]), Some(Severity::Failure));
+    assert_eq!(compare(Load::Same, &["ss|fsssfsSSSSS"], &["ssssSS"]), None);
+    assert_eq!(compare(Load::Same, &["ss|fsfsFS"], &["sfsfSFS"]), Some(Severity::Warning));
+}
+
+#[test]
+fn a_refusal_that_ends_without_faults_excuses_none_that_lasts() {
+    assert_eq!(compare(Load::Same, &["ss|rR"], &["srsSRS"]), Some(Severity::Failure));
 }
 
 #[test]
@@ -161,7 +182,8 @@ fn a_type_that_stops_without_faults_fails_only_if_another_node_goes_on() {
 #[test]
 fn the_time_before_the_faults_settles_only_what_it_shows_for_certain() {
     for (run, severity) in [
-        (&["ssr|R"][..], Some(Severity::Warning)),
+        (&["ssrrr|R"][..], Some(Severity::Warning)),
+        (&["srrrs|R"], Some(Severity::Failure)),
         (&["sss|F", "fff|S"], None),
         (&["sss|S", "f|F"], Some(Severity::Failure)),
         (&["nss|N"], Some(Severity::Failure)),
