@@ -11,6 +11,8 @@ mod failovers;
 pub(crate) mod findings;
 pub(crate) mod hunt;
 pub(crate) mod hunt_result;
+pub(crate) mod known;
+pub(crate) mod needs;
 pub(crate) mod neighbours;
 pub(crate) mod pace;
 pub(crate) mod plan;

@@ -24,6 +24,7 @@ mod check;
 mod faults;
 mod file;
 pub(crate) mod http;
+mod known;
 mod load;
 pub(crate) mod templates;
 mod validation;
@@ -31,6 +32,7 @@ mod values;
 
 pub(crate) use check::{Check, Demand};
 pub(crate) use file::{FILE_NAME, schema};
+pub(crate) use known::KnownFailure;
 pub(crate) use load::find_written_id;
 pub(crate) use values::{Pattern, Scalar, StopSignal};
 
@@ -97,6 +99,8 @@ pub(crate) struct Deployment {
     pub(crate) logs: Logs,
     /// Limits on random faults.
     pub(crate) faults: FaultLimits,
+    /// Failures that are counted and shown, but do not fail `test`, `hunt` or `merge`.
+    pub(crate) known: Vec<KnownFailure>,
     /// `None` if options describe the system.
     #[serde(skip)]
     pub(crate) file: Option<SystemFile>,

@@ -36,6 +36,8 @@ const SIGNAL_DEBOUNCE: Duration = Duration::from_millis(500);
 /// Further time after which a command that runs external programs exits, whatever they do.
 #[cfg(unix)]
 const EXIT_DELAY: Duration = Duration::from_secs(8);
+/// Time after a signal at which a command reports what it has. CI systems kill a job after about twice that.
+const ABANDON_DELAY: Duration = Duration::from_secs(4);
 /// How long to wait for more output from the worker thread after a signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// Number of bytes that the worker buffers before it sends them, because each send costs as much as writing a hundred lines.
@@ -156,6 +158,25 @@ impl Interrupt {
     pub(crate) fn to_failure(&self, suffix: &str) -> Failure {
         let seconds = (now() - self.started_at).as_secs_f64();
         Failure::interrupted(format!("interrupted after {seconds:.1} s{suffix}"))
+    }
+
+    /// Runs `work` on this thread. If it still runs [`ABANDON_DELAY`] after a signal, another thread calls
+    /// `abandon`, which should end the process.
+    pub(crate) fn run_or_abandon<T>(&self, work: impl FnOnce() -> T, abandon: impl FnOnce() + Send) -> T {
+        let (is_working, end) = sync_channel::<()>(0);
+        let watch = move || {
+            let is_running_after = |time| end.recv_timeout(time) == Err(RecvTimeoutError::Timeout);
+            while !self.is_set() && is_running_after(POLL_INTERVAL) {}
+            if is_running_after(ABANDON_DELAY) {
+                abandon();
+            }
+        };
+        std::thread::scope(|scope| {
+            // Without the thread, only the forced exit ends work that is stuck.
+            _ = std::thread::Builder::new().spawn_scoped(scope, watch);
+            let _is_working = is_working;
+            work()
+        })
     }
 
     /// Runs `work` on a worker thread and waits for it. If a signal arrives first, returns `None` and detaches the thread.

@@ -19,6 +19,7 @@ pub(crate) mod difference;
 mod edn;
 pub(crate) mod error_lines;
 mod expectations;
+pub(crate) mod failures;
 mod json;
 mod load;
 mod map;

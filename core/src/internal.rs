@@ -88,6 +88,7 @@ pub use crate::watch::trace_reader::comparison::is_annotation;
 use crate::watch::transcript::Transcript;
 pub use crate::workload::lin_kv::last_write::{RegisterWrite, can_be_last_value};
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
+pub use crate::workload::problem_titles::list_problem_kinds;
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
 pub use crate::workload::synopsis::format_all_nodes;

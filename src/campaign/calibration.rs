@@ -60,6 +60,7 @@ struct OutageTrial {
     /// Whether it has made a difference to requests. Otherwise the pace says nothing about the system.
     is_noticed: bool,
     has_failed: bool,
+    has_new_failure: bool,
     spins: bool,
 }
 
@@ -101,12 +102,22 @@ pub(super) fn calibrate(
         trial = run_calm(CALM_RATES[1])?;
     }
     let Some((run, calm)) = trial else { return Ok(None) };
-    if run.outcome.verdict != Verdict::Pass {
+    let busiest = run.busiest;
+    let goes_on = match run.outcome.verdict {
+        _ if run.outcome.known.unjudged_runs > 0 => false,
+        Verdict::Pass => true,
+        // Faults may break the checks that pass without them.
+        Verdict::Fail => run.has_passed_check && !hunt.batch.stop.fail_fast,
+        Verdict::Unknown => false,
+    };
+    if run.has_failed || !goes_on {
         count_run(run);
+    }
+    if !goes_on {
         return Ok(None);
     }
 
-    let Some(SlowestOutage { pace, opening }) = calibration.find_slowest_outage(run.busiest)? else {
+    let Some(SlowestOutage { pace, opening }) = calibration.find_slowest_outage(busiest)? else {
         return Ok(None);
     };
     Plan::new(hunt, &calibration.settings, Measurements { calm, pace, opening }).map(Some)
@@ -122,7 +133,7 @@ impl Calibration<'_> {
         for (node, fault) in list_outages(&self.scenario, self.settings.nodes.system_file(), busiest) {
             self.status.show(&format!("measuring how long the system takes to do without {node}"));
             let Some(trial) = self.try_outage(node, &fault)? else { return Ok(None) };
-            if trial.has_failed && self.hunt.batch.stop.fail_fast {
+            if trial.has_new_failure && self.hunt.batch.stop.fail_fast {
                 return Ok(None);
             }
 
@@ -160,7 +171,8 @@ impl Calibration<'_> {
 
             trial.pace = log.measure(node, &period);
             trial.is_noticed |= trial.pace.failover_ns.is_none() || log.has_disturbance(node, &period);
-            trial.has_failed = run.outcome.verdict == Verdict::Fail;
+            trial.has_failed = run.has_failed;
+            trial.has_new_failure = !run.failures.is_empty();
             trial.spins = run.spins;
             if trial.has_failed || trial.spins {
                 (self.count_run)(run);
@@ -203,10 +215,10 @@ impl Calibration<'_> {
         } else {
             RequestLog::default()
         };
-        let subject = self.hunt.subject;
+        let sorter = self.hunt.to_sorter();
         self.hunt
             .interrupt
-            .run_interruptible(move || MeasuredRun::of_trial(subject, &scenario, log))?
+            .run_interruptible(move || MeasuredRun::of_trial(sorter, &scenario, log))?
             .transpose()
     }
 }

@@ -1,6 +1,7 @@
 //! What follows failing runs: they are sorted into different failures, and one of each is saved, repeated and shrunk.
 //!
-//! Two runs have the same failure if their problems have the same identity, and one has all kinds of faults that the other needs.
+//! Two runs have the same failure if their problems have the same identity, and a [comparison] shows that
+//! they need the same faults.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -9,6 +10,8 @@ use std::sync::Arc;
 use rumormill_core::internal::{FaultEffect, fault_effects};
 
 use super::hunt_result::Finding;
+use super::known::{Sorter, format_entry};
+use super::needs::{CrashSubstitute, with_kills_for_crashes};
 use super::progress::ProgressOutput;
 use super::reach::FaultGroup;
 use super::subject::Subject;
@@ -21,19 +24,21 @@ use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::run_command;
-use crate::report::{Overridden, Report};
+use crate::run::Summary;
 use crate::scenario::Scenario;
 
 pub(crate) mod budget;
+mod comparison;
 pub(crate) mod determinism;
 pub(crate) mod drawable;
 pub(crate) mod failing_run;
 pub(crate) mod save;
 pub(crate) mod shrink;
 
+use comparison::Repetition;
 use drawable::Drawable;
 use failing_run::{FailingRun, ObservedRun};
-use save::save_failing_scenario;
+use save::save_failure_of_hunt;
 use shrink::{ScenarioRun, SearchLimits};
 
 /// Maximum number of searches for one problem, and for all.
@@ -42,6 +47,9 @@ const MAX_SEARCHES: usize = 8;
 
 /// Maximum number of identities that are told apart under one title. A check may print a new sentence in every run.
 const MAX_IDENTITIES_OF_A_TITLE: usize = 16;
+
+/// Maximum number of runs that are kept with one problem and set of faults. Further ones are only counted.
+const MAX_ALIKE_RUNS: usize = 8;
 
 /// Maximum number of failed runs whose observations stay in memory.
 const MAX_OBSERVED_RUNS: usize = 32;
@@ -63,6 +71,17 @@ pub(crate) struct FailedRun {
 }
 
 impl FailedRun {
+    /// Returns the failure that the first problem of an explicit scenario's run is.
+    pub(super) fn new(scenario: Scenario, summary: &Summary) -> FailedRun {
+        FailedRun {
+            cause: Cause::of_failure(&scenario, summary),
+            faults: FaultGroup::list_effective(&scenario, summary),
+            count: 1,
+            scenario,
+            observed: None,
+        }
+    }
+
     /// Smaller runs are easier to shrink, and say more about which faults a failure needs.
     fn size(&self) -> (usize, usize) {
         (self.faults.len(), self.scenario.faults.len())
@@ -79,7 +98,7 @@ impl FailedRun {
     }
 
     fn to_finding(&self, rerun: String) -> Finding {
-        let Cause { identity, title, message } = self.cause.clone();
+        let Cause { identity, title, message, .. } = self.cause.clone();
         Finding {
             kind: title,
             identity,
@@ -88,18 +107,20 @@ impl FailedRun {
             needs: Vec::new(),
             is_minimal: false,
             runs: self.count,
+            untested_runs: self.count - 1,
             seed: self.scenario.seed,
             rerun,
             file: None,
             continue_command: None,
+            accept: self.scenario.system.is_some().then(|| format_entry(&self.cause, &self.faults)),
         }
     }
 }
 
-/// The smallest run for each problem and set of faults.
+/// The smallest runs for each problem and set of faults.
 #[derive(Default)]
 pub(super) struct FailedRuns {
-    smallest: IndexMap<(String, BTreeSet<FaultGroup>), FailedRun>,
+    smallest: IndexMap<(String, BTreeSet<FaultGroup>), Vec<FailedRun>>,
     identities_by_title: IndexMap<String, BTreeSet<String>>,
 }
 
@@ -112,21 +133,36 @@ impl FailedRuns {
             run.cause.identity.clone_from(&run.cause.title);
         }
 
-        if self.smallest.len() >= MAX_OBSERVED_RUNS {
+        let group_count = self.smallest.len();
+        let alike = self.smallest.entry((run.cause.identity.clone(), run.faults.clone())).or_default();
+        let position = alike.partition_point(|other| other.size() <= run.size());
+        if position > 0 || group_count >= MAX_OBSERVED_RUNS {
             run.observed = None;
+        } else if let Some(displaced) = alike.first_mut() {
+            displaced.observed = None;
         }
-        let key = (run.cause.identity.clone(), run.faults.clone());
-        match self.smallest.get_mut(&key) {
-            Some(known) if run.size() < known.size() => *known = FailedRun { count: known.count + 1, ..run },
-            Some(known) => known.count += 1,
-            None => _ = self.smallest.insert(key, run),
+        alike.insert(position, run);
+        if alike.len() > MAX_ALIKE_RUNS
+            && let Some(largest) = alike.pop()
+        {
+            alike[MAX_ALIKE_RUNS - 1].count += largest.count;
         }
+    }
+
+    /// Returns the smallest run of each problem and set of faults, then the second smallest, and so on.
+    fn into_runs(self) -> Vec<FailedRun> {
+        let mut ranked =
+            Vec::from_iter(self.smallest.into_values().flat_map(|alike| alike.into_iter().enumerate()));
+        ranked.cold_sort_by_key(|(rank, run)| (*rank, run.size()));
+        ranked.into_iter().map(|(_, run)| run).collect()
     }
 }
 
 /// What saving and shrinking the failures of many runs needs.
 pub(super) struct Examiner<'a> {
-    pub(super) subject: Subject,
+    pub(super) sorter: Sorter,
+    /// The folder in which the hunt stores its result.
+    pub(super) folder: Option<&'a Path>,
     pub(super) built_in: &'a Protocols,
     pub(super) limits: SearchLimits,
     pub(super) progress: ProgressOutput,
@@ -151,8 +187,7 @@ pub(super) struct Examined {
 impl Examiner<'_> {
     /// Saves and shrinks one run of each different failure. After a signal it still saves one of each problem.
     pub(super) fn examine(&self, failed: FailedRuns) -> Examined {
-        let mut runs: Vec<FailedRun> = failed.smallest.into_values().collect();
-        runs.cold_sort_by_key(FailedRun::size);
+        let mut runs = failed.into_runs();
         let mut examined = Examined {
             findings: Vec::new(),
             files: Vec::new(),
@@ -163,22 +198,40 @@ impl Examiner<'_> {
 
         // Each problem has its turn before one has a second.
         while let Some(index) = (0..runs.len()).min_by_key(|index| examined.count_turns(&runs[*index])) {
-            let run = runs.remove(index);
+            let mut run = runs.remove(index);
+            if self.may_search(&run, &examined) {
+                run = self.prefer_kills(run);
+            }
             let mut finding = self.save_and_shrink(&run, &mut examined);
-            let is_last = !finding.is_minimal || examined.count_turns(&run) + 1 == MAX_SEARCHES_OF_A_PROBLEM;
-            let is_same = |other: &mut FailedRun| {
-                other.is_explained_by(&finding) || (is_last && other.cause.identity == finding.identity)
-            };
-            finding.runs += runs.extract_if(.., is_same).map(|other| other.count).sum::<u64>();
+            self.absorb_runs(&mut finding, &run, &mut runs);
             examined.findings.push(finding);
         }
         examined.merge_explained_findings();
         examined
     }
 
+    fn may_search(&self, run: &FailedRun, examined: &Examined) -> bool {
+        examined.findings.len() < MAX_SEARCHES
+            && examined.count_turns(run) < MAX_SEARCHES_OF_A_PROBLEM
+            && !self.limits.budget.is_zero()
+            && !self.interrupt.is_set()
+    }
+
+    /// Returns the run with kills in place of its crashes if it fails all the same, so that a finding names
+    /// crashes only if it needs a power loss.
+    fn prefer_kills(&self, run: FailedRun) -> FailedRun {
+        if self.sorter.substitute == CrashSubstitute::Kill
+            && let Some(faults) = with_kills_for_crashes(&run.scenario.faults)
+            && let Repetition::Fails(repeated) = self.repeat(&run, &faults)
+        {
+            return *repeated;
+        }
+        run
+    }
+
     fn save_and_shrink(&self, run: &FailedRun, examined: &mut Examined) -> Finding {
-        let file = match save_failing_scenario(self.subject, &run.scenario) {
-            Ok(file) => file,
+        let file = match save_failure_of_hunt(self.sorter.subject, &run.scenario, self.folder) {
+            Ok(file) => file.path,
             Err(failure) => {
                 examined.status = Err(failure);
                 return run.to_finding((self.format_repeat)(run));
@@ -186,8 +239,7 @@ impl Examiner<'_> {
         };
         examined.files.push(file.clone());
 
-        if examined.findings.len() < MAX_SEARCHES && !self.limits.budget.is_zero() && !self.interrupt.is_set()
-        {
+        if self.may_search(run, examined) {
             match self.shrink(run, &file, examined) {
                 Ok(finding) => return finding,
                 Err(_) if self.interrupt.is_set() => {}
@@ -197,19 +249,23 @@ impl Examiner<'_> {
             }
         }
         examined.drawables.insert(file.clone(), Drawable::Unrecorded(Box::new(run.scenario.clone())));
-        run.to_saved_finding(self.subject, &file)
+        run.to_saved_finding(self.sorter.subject, &file)
     }
 
     fn shrink(&self, run: &FailedRun, file: &Path, examined: &mut Examined) -> Result<Finding, Failure> {
         let path = file.with_extension("small.json");
         let mut failing = match &run.observed {
-            Some(observed) => FailingRun::after_run(self.subject, observed, self.progress),
-            None => FailingRun::new(self.subject, &run.scenario, self.progress),
+            Some(observed) => FailingRun::after_run(self.sorter.subject, observed, self.progress),
+            None => FailingRun::new(self.sorter.subject, &run.scenario, self.progress),
         };
         let shrunk = shrink::search(self.built_in, &mut failing, &path, self.limits, self.interrupt)?;
         shrunk.write_result?;
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
+        if self.sorter.may_accept(summary) {
+            _ = std::fs::remove_file(&path);
+            return Err(Failure::internal("its smaller runs have a known failure instead"));
+        }
         let mut faults = BTreeSet::new();
         for (fault, effect) in scenario.faults.iter().zip(fault_effects(summary, scenario)) {
             // A search that was stopped may have left faults that do nothing.
@@ -221,7 +277,8 @@ impl Examiner<'_> {
             .drawables
             .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
         Ok(Finding {
-            message: Report::new(scenario, summary, Overridden::Yes, "").describe_cause(),
+            message: Cause::of_failure(scenario, summary).message,
+            accept: scenario.system.is_some().then(|| format_entry(&run.cause, &faults)),
             faults,
             needs: shrunk.needs,
             is_minimal: shrunk.continue_command.is_none(),
@@ -233,13 +290,20 @@ impl Examiner<'_> {
 }
 
 impl Examined {
-    /// Adds each finding to a later one that needs fewer faults, so that the order of the searches does not matter.
+    /// Adds each finding to one that needs only a part of its faults, so that the order of the searches does
+    /// not matter.
     fn merge_explained_findings(&mut self) {
         for mut finding in std::mem::take(&mut self.findings) {
-            let explained =
-                self.findings.extract_if(.., |earlier| finding.is_minimal && finding.explains(earlier));
-            let runs: u64 = explained.map(|earlier| earlier.runs).sum();
-            finding.runs += runs;
+            let is_repeated =
+                |earlier: &&mut Finding| earlier.faults == finding.faults && earlier.replaces(&finding);
+            if let Some(earlier) = self.findings.iter_mut().find(is_repeated) {
+                earlier.absorb(&finding);
+                continue;
+            }
+            let is_explained = |earlier: &mut Finding| finding.is_minimal && finding.replaces(earlier);
+            for earlier in Vec::from_iter(self.findings.extract_if(.., is_explained)) {
+                finding.absorb(&earlier);
+            }
             self.findings.push(finding);
         }
     }
@@ -253,15 +317,17 @@ impl Examined {
 mod tests {
     use super::*;
 
-    fn finding(identity: &str, fault: FaultGroup) -> Finding {
+    fn finding(identity: &str, faults: &[FaultGroup]) -> Finding {
         Finding {
             kind: "check".to_owned(),
             identity: identity.to_owned(),
             message: String::new(),
-            faults: BTreeSet::from([fault]),
+            faults: faults.iter().copied().collect(),
             needs: Vec::new(),
             is_minimal: true,
             runs: 1,
+            untested_runs: 0,
+            accept: None,
             seed: 0,
             rerun: String::new(),
             file: None,
@@ -270,9 +336,15 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_that_needs_only_a_kill_replaces_the_same_one_with_a_crash() {
+    fn a_failure_replaces_one_that_needs_more_faults_unless_it_needs_none() {
         use FaultGroup::{Crash, Cut, Kill};
-        let findings = vec![finding("a", Crash), finding("b", Crash), finding("a", Cut), finding("a", Kill)];
+        let findings = vec![
+            finding("a", &[Crash, Cut]),
+            finding("b", &[Cut]),
+            finding("a", &[Cut]),
+            finding("a", &[Kill]),
+            finding("a", &[]),
+        ];
         let mut examined = Examined {
             findings,
             files: Vec::new(),
@@ -283,6 +355,6 @@ mod tests {
         examined.merge_explained_findings();
 
         let left: Vec<_> = examined.findings.iter().map(|left| (left.identity.as_str(), left.runs)).collect();
-        assert_eq!(left, [("b", 1), ("a", 1), ("a", 2)]);
+        assert_eq!(left, [("b", 1), ("a", 2), ("a", 1), ("a", 1)]);
     }
 }

@@ -13,12 +13,14 @@ use super::findings::drawable::Drawable;
 use super::findings::shrink::SearchLimits;
 use super::findings::{Examiner, FailedRun};
 use super::hunt_result::HuntResult;
+use super::known::Sorter;
 use super::plan::Plan;
 use super::progress::now;
 use super::runner::{Batch, BatchEnd, StopReason};
 use super::settings::Settings;
 use super::stored_hunt;
 use super::subject::Subject;
+use super::tally::Cause;
 use crate::base::thread_pool::lock;
 use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
@@ -57,6 +59,10 @@ pub(crate) struct Hunt<'a> {
     pub(crate) folder: Option<&'a Path>,
     /// Returns the command that hunts these seeds again.
     pub(crate) format_repeat: &'a (dyn Fn(&Range<u64>) -> String + Sync),
+    /// Tells the user about a failure when it is first found, with its seed and its file.
+    pub(crate) announce: &'a (dyn Fn(&Cause, u64, Option<&Path>) + Sync),
+    /// Reports a result and ends the process. It is called if programs keep running after a signal.
+    pub(crate) abandon: &'a (dyn Fn(&HuntResult) + Sync),
     pub(crate) interrupt: &'a Interrupt,
 }
 
@@ -77,8 +83,8 @@ pub(crate) struct EndedHunt {
 
 impl Hunt<'_> {
     /// Runs the hunt. `empty` is its result before any run, which says what is hunted.
-    pub(crate) fn run(&self, empty: HuntResult) -> Result<EndedHunt, Failure> {
-        let started_at = now();
+    pub(crate) fn run(&self, mut empty: HuntResult) -> Result<EndedHunt, Failure> {
+        empty.tally.known = self.to_sorter().to_empty_tally();
         let earlier = match self.folder {
             Some(folder) => stored_hunt::reopen(folder, &empty)?,
             None => Vec::new(),
@@ -86,28 +92,46 @@ impl Hunt<'_> {
         let is_restarted = !earlier.is_empty();
         let journal = Mutex::new(Journal::new(self, empty, earlier));
 
+        let abandon = || {
+            let journal = lock(&journal);
+            journal.store_unfinished();
+            (self.abandon)(&journal.to_unfinished_result());
+        };
+        let mut ended = match self.subject.program {
+            Some(_) => self.interrupt.run_or_abandon(|| self.search(&journal), abandon)?,
+            None => self.search(&journal)?,
+        };
+        if is_restarted {
+            ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());
+        }
+        Ok(ended)
+    }
+
+    pub(super) fn to_sorter(&self) -> Sorter {
+        Sorter::new(self.subject, &self.settings)
+    }
+
+    /// Calibrates, runs the seeds, and examines their failures.
+    fn search(&self, journal: &Mutex<Journal<'_>>) -> Result<EndedHunt, Failure> {
+        let started_at = now();
         let count_trial = |run| {
-            let mut journal = lock(&journal);
+            let mut journal = lock(journal);
             journal.save(&run);
             journal.count(run);
         };
         let mut seeds = self.batch.runs.start..self.batch.runs.start;
         if let Some((plan, calibrated)) = calibrate(self, &count_trial)? {
-            lock(&journal).result.settings = Some(calibrated);
-            lock(&journal).result.scenario = Some(plan.to_hash());
+            lock(journal).result.settings = Some(calibrated);
+            lock(journal).result.scenario = Some(plan.to_hash());
 
             let mut batch = self.batch.clone();
             batch.stop.duration =
                 batch.stop.duration.map(|duration| duration.saturating_sub(now() - started_at));
             let deadline = self.batch.stop.duration.map(|duration| started_at + with_grace(duration));
-            seeds = self.run_seeds(&plan, &batch, deadline, &journal)?;
+            seeds = self.run_seeds(&plan, &batch, deadline, journal)?;
         }
 
-        let mut ended = self.finish(&mut lock(&journal), seeds);
-        if is_restarted {
-            ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());
-        }
-        Ok(ended)
+        Ok(self.finish(journal, seeds))
     }
 
     /// Runs seeds until the batch ends, and returns them.
@@ -118,13 +142,14 @@ impl Hunt<'_> {
         deadline: Option<Instant>,
         journal: &Mutex<Journal<'_>>,
     ) -> Result<Range<u64>, Failure> {
+        let sorter = self.to_sorter();
         let run_seed = |seed| {
             let deadline = if seed == batch.runs.start { None } else { deadline };
             let repetition = Repetition::at(seed - batch.runs.start);
-            let run = MeasuredRun::of_seed(self.subject, plan, seed, deadline, repetition);
+            let run = MeasuredRun::of_seed(sorter, plan, seed, deadline, repetition);
             // Runs are counted in the order of their seeds, so a slow one would delay the file.
             if let Some(run) = &run
-                && run.failure.is_some()
+                && !run.failures.is_empty()
                 && !has_cancelled()
             {
                 lock(journal).save(run);
@@ -146,7 +171,7 @@ impl Hunt<'_> {
             Ok(describe_progress(&journal.result.reached))
         };
         let is_failure = |run: &Option<MeasuredRun>| {
-            run.as_ref().is_some_and(|run| run.failure.is_some() || run.diverged.is_some())
+            run.as_ref().is_some_and(|run| !run.failures.is_empty() || run.diverged.is_some())
         };
         let (end, _) = batch.run_with_remarks(run_seed, is_failure, count_run)?;
 
@@ -160,9 +185,10 @@ impl Hunt<'_> {
     }
 
     /// Shrinks the failures, and stores the result.
-    fn finish(&self, journal: &mut Journal<'_>, seeds: Range<u64>) -> EndedHunt {
+    fn finish(&self, journal: &Mutex<Journal<'_>>, seeds: Range<u64>) -> EndedHunt {
         let examiner = Examiner {
-            subject: self.subject,
+            sorter: self.to_sorter(),
+            folder: self.folder,
             built_in: self.built_in,
             limits: SearchLimits { budget: self.budget, jobs: self.batch.jobs, start: None },
             progress: self.batch.progress,
@@ -171,8 +197,10 @@ impl Hunt<'_> {
                 (self.format_repeat)(&(run.scenario.seed..run.scenario.seed + 1))
             },
         };
-        let mut examined = examiner.examine(std::mem::take(&mut journal.failed_runs));
+        let failed_runs = std::mem::take(&mut lock(journal).failed_runs);
+        let mut examined = examiner.examine(failed_runs);
 
+        let journal = lock(journal);
         let mut result = journal.to_result(examined.findings);
         result.complete = !self.interrupt.is_set();
         let stored = self.folder.map(|folder| stored_hunt::store(result.clone(), folder)).transpose();

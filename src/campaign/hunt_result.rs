@@ -38,6 +38,9 @@ pub(crate) struct HuntResult {
     /// How many runs are stress runs that have a verdict.
     #[serde(default)]
     pub(crate) judged_stress_runs: u64,
+    /// Number of runs with a verdict in which a fault took effect, and no known failure stopped the checks.
+    #[serde(default)]
+    pub(crate) judged_fault_runs: u64,
     /// Whether threads of a server have computed without end in a run. That may be a bug, so the hunt does not pass.
     #[serde(default)]
     pub(crate) spins: bool,
@@ -97,6 +100,9 @@ pub(crate) struct Finding {
     /// Whether the shrinker has finished, so that the failure needs these faults.
     pub(crate) is_minimal: bool,
     pub(crate) runs: u64,
+    /// How many of these runs count only because of their symptom, and were not compared with it.
+    #[serde(default)]
+    pub(crate) untested_runs: u64,
     /// The seed that `file` comes from.
     pub(crate) seed: u64,
     /// `None` if it could not be written.
@@ -107,6 +113,9 @@ pub(crate) struct Finding {
     /// The command that shrinks `file` further, if a search has stopped.
     #[serde(rename = "continue", default)]
     pub(crate) continue_command: Option<String>,
+    /// The entry of `[[known]]` that would accept it, as TOML. `None` without a system file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) accept: Option<String>,
 }
 
 /// Writes a path that may not be UTF-8. Only its file name is read back, which always is.
@@ -122,24 +131,47 @@ pub(crate) enum Obstacle {
     MissingShards,
     EndlessComputation,
     UnknownVerdicts,
+    OnlyKnownFailures,
     OnlyStressRuns,
     NoFault,
     FewSuccesses,
 }
 
 impl Finding {
-    /// Returns whether another finding has this problem, and all these kinds of faults.
+    /// Returns whether another finding has this problem, and all these kinds of faults. A failure that needs
+    /// no fault explains none that has some.
     pub(crate) fn explains(&self, other: &Finding) -> bool {
         self.explains_run(&other.identity, &other.faults)
     }
 
-    /// Returns whether a report that has this finding needs no entry for the other one.
-    fn stands_for(&self, other: &Finding) -> bool {
+    pub(crate) fn explains_run(&self, identity: &str, faults: &BTreeSet<FaultGroup>) -> bool {
+        self.identity == identity
+            && self.faults.is_subset(faults)
+            && self.faults.is_empty() == faults.is_empty()
+    }
+
+    /// Returns whether this finding is at least as well shrunk as one that it explains.
+    pub(crate) fn replaces(&self, other: &Finding) -> bool {
         self.kind == other.kind && self.explains(other) && (self.is_minimal || !other.is_minimal)
     }
 
-    pub(crate) fn explains_run(&self, identity: &str, faults: &BTreeSet<FaultGroup>) -> bool {
-        self.identity == identity && self.faults.iter().all(|group| group.is_covered_by(faults))
+    /// Returns whether a report that has this finding needs no entry for one of another hunt.
+    ///
+    /// Faults that were not shrunk are mostly beside the point, so they need not agree.
+    pub(crate) fn stands_for(&self, other: &Finding) -> bool {
+        let has_same_symptom = self.kind == other.kind && self.identity == other.identity;
+        let is_unshrunk = |finding: &Finding| {
+            !finding.is_minimal && finding.continue_command.is_none() && !finding.faults.is_empty()
+        };
+        let may_share_cause = (is_unshrunk(self) && is_unshrunk(other))
+            || self.faults.iter().any(|group| group.is_covered_by(&other.faults));
+        self.replaces(other) || (has_same_symptom && !other.is_minimal && may_share_cause)
+    }
+
+    /// Adds the runs of a finding for which this one stands.
+    pub(crate) fn absorb(&mut self, other: &Finding) {
+        self.runs += other.runs;
+        self.untested_runs += if other.is_minimal { other.untested_runs } else { other.runs };
     }
 }
 
@@ -155,7 +187,9 @@ impl HuntResult {
             return Err("another version wrote it".to_owned());
         }
         let tally = &mut result.tally;
-        tally.failed_runs = result.failures.iter().map(|finding| finding.runs.max(1)).sum();
+        if tally.failed_runs == 0 {
+            tally.failed_runs = result.failures.iter().map(|finding| finding.runs.max(1)).sum();
+        }
         if let Some(text) = result.warning.take()
             && tally.warnings.is_empty()
         {
@@ -181,17 +215,22 @@ impl HuntResult {
         serde_json::to_string_pretty(&json).expect("a result can be written as JSON") + "\n"
     }
 
-    /// Adds a failure. Of two with the same problem only one stays, if they have the same faults or one needs only a part of the other's.
-    pub(crate) fn add_failure(&mut self, mut finding: Finding) {
-        if let Some(known) = self.failures.iter_mut().find(|known| known.stands_for(&finding)) {
-            known.runs += finding.runs;
-            return;
+    /// Adds failures that are known to differ from each other. Each may be one that the result has already.
+    pub(crate) fn add_failures(&mut self, findings: Vec<Finding>) {
+        let mut added = Vec::new();
+        for mut finding in findings {
+            if let Some(earlier) = self.failures.iter_mut().find(|earlier| earlier.stands_for(&finding)) {
+                earlier.absorb(&finding);
+                continue;
+            }
+            for replaced in
+                Vec::from_iter(self.failures.extract_if(.., |earlier| finding.stands_for(earlier)))
+            {
+                finding.absorb(&replaced);
+            }
+            added.push(finding);
         }
-        let place =
-            self.failures.iter().position(|known| finding.stands_for(known)).unwrap_or(self.failures.len());
-        let replaced = self.failures.extract_if(.., |known| finding.stands_for(known));
-        finding.runs += replaced.map(|known| known.runs).sum::<u64>();
-        self.failures.insert(place, finding);
+        self.failures.extend(added);
     }
 
     /// Adds the result of another shard.
@@ -200,6 +239,7 @@ impl HuntResult {
         self.seeds.extend(other.seeds);
         self.tally.merge(other.tally);
         self.judged_stress_runs += other.judged_stress_runs;
+        self.judged_fault_runs += other.judged_fault_runs;
         self.system = self.system.take().or(other.system);
         self.scenario = self.scenario.take().or(other.scenario);
         self.settings = self.settings.or(other.settings);
@@ -208,7 +248,7 @@ impl HuntResult {
         self.spins |= other.spins;
         self.complete &= other.complete;
         self.reached.add(&other.reached);
-        other.failures.into_iter().for_each(|finding| self.add_failure(finding));
+        self.add_failures(other.failures);
     }
 
     /// Returns why the hunt proves nothing, if it has found no failure and does not pass.
@@ -229,6 +269,8 @@ impl HuntResult {
             Some(Obstacle::EndlessComputation)
         } else if of_runs == Verdict::Unknown {
             Some(Obstacle::UnknownVerdicts)
+        } else if self.tally.known.unjudged_runs > 0 && self.judged_fault_runs == 0 {
+            Some(Obstacle::OnlyKnownFailures)
         } else if self.judged_stress_runs == self.tally.runs {
             Some(Obstacle::OnlyStressRuns)
         } else if self.reached.fault_count() == 0 {

@@ -52,7 +52,60 @@ pub(crate) enum FaultGroup {
     LongOutage,
 }
 
+/// The names of each group in `[[known]]`: the kinds of `--nemesis` that draw it, and its name in JSON.
+/// Reports use the first.
+const KEYS: [(FaultGroup, &[&str]); 21] = [
+    (FaultGroup::Crash, &["crash", "crash-all", "crash-in-sync", "crash-in-stall"]),
+    (FaultGroup::Kill, &["kill", "kill-all", "kill-in-sync", "kill-in-stall"]),
+    (FaultGroup::Wipe, &["wipe"]),
+    (FaultGroup::Cut, &["partition", "cut"]),
+    (FaultGroup::Pause, &["pause", "suspend", "pause-clients"]),
+    (FaultGroup::BadLinks, &["flaky", "slow", "bad-links"]),
+    (FaultGroup::BadDisk, &["disk", "slow-sync", "bad-disk"]),
+    (FaultGroup::WrongClock, &["skew", "wrong-clock"]),
+    (FaultGroup::Stall, &["stall"]),
+    (FaultGroup::Action, &["action"]),
+    (FaultGroup::Reset, &["reset"]),
+    (FaultGroup::Split, &["split"]),
+    (FaultGroup::Stop, &["stop"]),
+    (FaultGroup::OneClient, &["one-client"]),
+    (FaultGroup::ClockStep, &["clock-step"]),
+    (FaultGroup::FullDisk, &["full-disk"]),
+    (FaultGroup::Lookups, &["lookups"]),
+    (FaultGroup::NewAddress, &["new-address"]),
+    (FaultGroup::SilentDrop, &["silent-drop"]),
+    (FaultGroup::KillChild, &["kill-child"]),
+    (FaultGroup::LongOutage, &["long-outage"]),
+];
+
 impl FaultGroup {
+    /// Returns the group with this name in `[[known]]`.
+    pub(crate) fn from_key(key: &str) -> Option<FaultGroup> {
+        let key = key.replace('_', "-");
+        KEYS.iter().find(|(_, keys)| keys.contains(&key.as_str())).map(|(group, _)| *group)
+    }
+
+    pub(crate) fn key(self) -> &'static str {
+        KEYS.iter().find(|(group, _)| *group == self).expect("each group has a key").1[0]
+    }
+
+    /// Returns one key for each group.
+    pub(crate) fn list_keys() -> Vec<&'static str> {
+        KEYS.iter().map(|(_, keys)| keys[0]).collect()
+    }
+
+    /// Returns the groups of the faults that took effect in a run.
+    pub(crate) fn list_effective(scenario: &Scenario, summary: &Summary) -> BTreeSet<FaultGroup> {
+        let faults = summary.faults.iter().zip(fault_effects(summary, scenario));
+        let effective = faults.filter(|(_, effect)| *effect == FaultEffect::TookEffect);
+        effective.map(|(fault, _)| FaultGroup::with_length(fault)).collect()
+    }
+
+    /// Returns whether a fault is of this group. A long outage is also a cut, a kill or a pause.
+    pub(crate) fn includes(self, fault: &Fault) -> bool {
+        self == FaultGroup::of(&fault.fault) || self == FaultGroup::with_length(fault)
+    }
+
     pub(crate) fn of(fault: &FaultKind) -> FaultGroup {
         match fault {
             FaultKind::Aimed(aimed) if aimed.fault == Outage::Kill => FaultGroup::Kill,

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use super::findings::shrink::ScenarioRun;
+use super::known::{SortedRun, Sorter};
 use super::progress::now;
 use super::runner::{Batch, BatchEnd};
-use super::subject::{Subject, require_start};
+use super::subject::require_start;
 use super::tally::{RunOutcome, SeedResults};
 use crate::failure::Failure;
 use crate::report::{Overridden, Report};
-use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sweep::columns::Column;
 use crate::sweep::{FAULT_EVENTS, SeedOutcome};
@@ -16,8 +17,7 @@ use crate::workload::Verdict;
 
 /// A run of one seed.
 pub(crate) struct SeedRun<T> {
-    pub(crate) scenario: Scenario,
-    pub(crate) summary: Summary,
+    pub(crate) sorted: SortedRun,
     /// What else explains a run that cannot be repeated.
     pub(crate) events: T,
 }
@@ -44,13 +44,13 @@ pub(crate) struct CountedSeeds<T> {
 impl SeedRun<()> {
     /// Runs a scenario in virtual time, without observers and with only the figures that are needed.
     pub(crate) fn simulate(
-        subject: Subject,
+        sorter: Sorter,
         scenario: Scenario,
         columns: &[Column],
     ) -> Result<SeedRun<()>, Failure> {
-        let summary = subject.protocol.run_for(&scenario, &required_figures(&scenario, columns));
+        let summary = sorter.subject.protocol.run_for(&scenario, &required_figures(&scenario, columns));
         require_start(&summary)?;
-        Ok(SeedRun { scenario, summary, events: () })
+        Ok(SeedRun { sorted: sorter.sort_drawn(ScenarioRun { scenario, summary }), events: () })
     }
 }
 
@@ -74,9 +74,10 @@ pub(crate) fn count_seeds<T: Send>(
     let run = |seed| {
         let started_at = now();
         let Some(run) = run_seed(seed)? else { return Ok(None) };
-        let outcome = RunOutcome::new(&run.scenario, &run.summary);
-        let report = Report::new(&run.scenario, &run.summary, Overridden::Yes, "");
-        let figures = SeedOutcome::new(seed, &run.summary, report.unmet_expectations(), columns);
+        let outcome = run.sorted.to_outcome();
+        let ScenarioRun { scenario, summary } = &run.sorted.first;
+        let report = Report::new(scenario, summary, Overridden::Yes, "");
+        let figures = SeedOutcome::new(seed, summary, report.unmet_expectations(), columns);
         let run = (outcome.verdict != Verdict::Pass).then(|| Box::new(run));
         Ok(Some(CountedSeed { outcome, figures, elapsed: now() - started_at, run }))
     };

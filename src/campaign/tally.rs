@@ -10,9 +10,11 @@ use crate::base::sort::ColdSort as _;
 use crate::sweep::{SeedOutcome, SeedStats};
 use crate::workload::Verdict;
 
+mod known;
 mod outcome;
 mod verdict_count;
 
+pub(crate) use known::{CountedEntry, KnownRun, KnownTally};
 pub(crate) use outcome::{Cause, RunOutcome};
 pub(crate) use verdict_count::{Tolerance, VerdictCount};
 
@@ -37,6 +39,8 @@ pub(crate) struct Tally {
     /// The failures by their identity, in the order of their first seeds.
     #[serde(skip)]
     pub(crate) failures: IndexMap<String, CountedFailure>,
+    #[serde(flatten)]
+    pub(crate) known: KnownTally,
     /// For each kind of fault, the number of runs in which it took effect.
     #[serde(default)]
     pub(crate) fault_kinds: IndexMap<String, u64>,
@@ -97,6 +101,7 @@ impl Tally {
             }
         }
 
+        self.known.merge(&outcome.known);
         self.warned += u64::from(!outcome.warnings.is_empty());
         for warning in &outcome.warnings {
             let kind = format!("{}-{:016x}", warning.kind.topic as u8, hash_of(&warning.kind));
@@ -109,15 +114,17 @@ impl Tally {
         self.idle_runs += u64::from(outcome.coverage == FaultCoverage::NoneTookEffect);
     }
 
-    fn add_failure(&mut self, RunOutcome { seed, cause, .. }: &RunOutcome) {
+    fn add_failure(&mut self, RunOutcome { seed, cause, further_causes, .. }: &RunOutcome) {
         self.failed_runs += 1;
-        if let Some(known) = self.failures.get_mut(&cause.identity) {
-            known.runs += 1;
-        } else if self.failures.len() < MAX_KINDS {
-            self.failures.insert(
-                cause.identity.clone(),
-                CountedFailure { title: cause.title.clone(), runs: 1, first_seed: *seed },
-            );
+        for cause in std::iter::once(cause).chain(further_causes) {
+            if let Some(counted) = self.failures.get_mut(&cause.identity) {
+                counted.runs += 1;
+            } else if self.failures.len() < MAX_KINDS {
+                self.failures.insert(
+                    cause.identity.clone(),
+                    CountedFailure { title: cause.title.clone(), runs: 1, first_seed: *seed },
+                );
+            }
         }
     }
 
@@ -140,6 +147,7 @@ impl Tally {
         for (name, runs) in other.fault_kinds {
             *self.fault_kinds.entry(name).or_default() += runs;
         }
+        self.known.merge(&other.known);
         self.warned += other.warned;
         for warning in other.warnings {
             self.add_warning(warning);
@@ -148,6 +156,11 @@ impl Tally {
 
     pub(crate) fn verdicts(&self) -> VerdictCount {
         VerdictCount { runs: self.runs, failures: self.failed_runs, unknown: self.unknown }
+    }
+
+    /// Returns whether a known failure has ended each run before its checks.
+    pub(crate) fn has_only_unjudged_runs(&self) -> bool {
+        self.runs > 0 && self.known.unjudged_runs == self.runs
     }
 
     /// Returns whether the runs ask for faults, but none took effect in any of them.
@@ -168,6 +181,8 @@ mod tests {
             seed: 0,
             verdict,
             cause: Cause { identity: identity.to_owned(), ..Cause::default() },
+            further_causes: Vec::new(),
+            known: KnownTally::default(),
             warnings: Vec::new(),
             fault_kinds: IndexMap::default(),
             coverage: FaultCoverage::SomeTookEffect,

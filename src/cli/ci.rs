@@ -11,6 +11,7 @@ use super::summary::export;
 use super::{CliResult, Exit, Failure, program};
 use crate::base::text::format_count;
 use crate::campaign::progress::now;
+use crate::campaign::tally::KnownTally;
 use crate::report::Report;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
@@ -38,7 +39,7 @@ pub(super) enum Outcome {
     Unknown,
     /// It could not be run, or was interrupted.
     Error,
-    /// It was left out because of `--fail-fast`.
+    /// It was left out because of `--fail-fast`, or is a known failure.
     Skipped,
 }
 
@@ -150,6 +151,17 @@ impl Suite {
         *count += 1;
         if self.is_wanted && *count <= MAX_CASES {
             self.cases.push(case);
+        }
+    }
+
+    /// Adds a skipped case for each entry of `[[known]]` that has matched.
+    pub(super) fn add_known(&mut self, known: &KnownTally) {
+        for entry in &known.entries {
+            let Some(first) = &entry.first else { continue };
+            let runs = format_count(entry.runs, "run");
+            let details = format!("in {runs}, first in seed {}: {}\n", first.seed, first.message);
+            let case = Case::new(format!("known: {}", entry.describe()), Outcome::Skipped);
+            self.add(Case { message: entry.because.clone(), details, ..case });
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::builder::Resettable;
@@ -14,6 +14,7 @@ use super::early_stop::StopArgs;
 use super::experiment::{command_for_part, command_from_seed, optimised_command};
 use super::load::{self, Overrides, RANDOM_SEED};
 use super::program::ExternalProgramArgs;
+use super::progress::progress_output;
 use super::settings::{ScenarioArgs, load_settings};
 use super::tested_program::load_to_run;
 use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
@@ -23,9 +24,10 @@ use crate::campaign::findings::save::EarlyFolder;
 use crate::campaign::hunt::{EndedHunt, Hunt, with_grace};
 use crate::campaign::hunt_result::{HuntResult, Obstacle};
 use crate::campaign::plan::kinds;
-use crate::campaign::progress::now;
+use crate::campaign::progress::{StatusLine, now};
 use crate::campaign::runner::{Batch, is_endless, seeds_from};
 use crate::campaign::settings::{NodeKind, Settings};
+use crate::campaign::tally::Cause;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::{
@@ -47,6 +49,9 @@ const DIAGRAM_LINES: usize = 22;
 
 /// About how many times as long as for its first result a hunt needs until every kind of fault has had its turn.
 const FIRST_RESULTS_PER_HUNT: u64 = 5;
+
+/// The end of the error after a signal.
+const ALL_KEPT: &str = "; all failures were kept";
 
 /// Distance between the first seeds of two shards that have no last one.
 const SEEDS_PER_SHARD: u64 = 1_000_000_000;
@@ -171,6 +176,7 @@ fn run_hunt(
     if is_endless(&seeds) || stop.duration.is_some() {
         stop.duration = Some(extend_in_tests(duration).saturating_sub(now() - started_at));
     }
+    let abandon = |result: &HuntResult| abandon(args, &loaded.scenario.name, result, terminal, interrupt);
     let hunt = Hunt {
         subject,
         built_in,
@@ -181,6 +187,8 @@ fn run_hunt(
         budget: args.budget,
         folder: args.out.as_deref(),
         format_repeat: &|seeds| command_for_part(subject, seeds),
+        announce: &announce,
+        abandon: &abandon,
         interrupt,
     };
     let EndedHunt { result, first_failure, seeds, first_result_at, notes, status } = hunt.run(empty)?;
@@ -203,6 +211,10 @@ fn run_hunt(
     if result.verdict() == Verdict::Pass && !untried.is_empty() {
         commands.push(Row::text("not tried", &untried));
     }
+    if result.settings.is_none() && result.complete && !result.failures.is_empty() && !stop.fail_fast {
+        commands
+            .push(Row::warning("no faults were tried, because a run without them fails and passes no check"));
+    }
     if !seeds.is_empty() {
         commands.push(Row::command("repeat", &command_for_part(subject, &seeds)));
         if result.failures.is_empty() && result.not_deterministic.is_none() {
@@ -223,9 +235,33 @@ fn run_hunt(
 
     status?;
     if !result.complete {
-        return Err(interrupt.to_failure("; all failures were kept"));
+        return Err(interrupt.to_failure(ALL_KEPT));
     }
     Ok(to_exit_code(&result))
+}
+
+/// Prints a failure that has just been found. It goes to stderr, because the report will have it, too.
+fn announce(cause: &Cause, seed: u64, file: Option<&Path>) {
+    StatusLine::new(progress_output()).show("");
+    let file = file.map_or_else(String::new, |file| format!(" Saved as {}", from_os(file.as_os_str())));
+    print_note(&format!("found in seed {seed}: {}: {}{file}", cause.title, cause.message));
+}
+
+/// Prints the report and writes the JUnit file of a hunt whose programs do not end, and exits.
+fn abandon(args: &Args, name: &str, result: &HuntResult, terminal: Terminal, interrupt: &Interrupt) {
+    StatusLine::new(progress_output()).show("");
+    let out = &mut std::io::stdout();
+    let status = args.ci.report("hunt", &[], |suite| {
+        name.clone_into(&mut suite.name);
+        add_cases(result, suite);
+        print(
+            out,
+            &if args.json { result.to_json() } else { format_hunt(result, "", terminal, "", Vec::new()) },
+        )?;
+        Err(interrupt.to_failure(ALL_KEPT))
+    });
+    _ = out.flush();
+    signal_hook::low_level::exit(super::end_command(status, out).into());
 }
 
 fn to_exit_code(result: &HuntResult) -> u8 {
@@ -305,13 +341,14 @@ impl Args {
     }
 }
 
-/// Adds a case for each different failure, or else one for the hunt.
-fn add_cases(result: &HuntResult, suite: &mut Suite) {
+/// Adds a case for each different failure, or else one for the hunt, and one for each known failure.
+pub(super) fn add_cases(result: &HuntResult, suite: &mut Suite) {
     for finding in &result.failures {
         let file = finding.file.as_ref().map(|file| from_os(file.as_os_str()));
         let name = file.clone().unwrap_or_else(|| Case::name_seed(finding.seed));
-        let details =
+        let mut details =
             format!("{}\n{}\n  rerun  {}\n", describe_finding(finding), finding.message, finding.rerun);
+        details.extend(finding.accept.iter().map(|entry| format!("\nTo accept it:\n{entry}")));
         let kind = finding.kind.clone();
         let message = finding.message.clone();
         suite.add(Case { file, kind, message, details, ..Case::new(name, Outcome::Fail) });
@@ -326,4 +363,5 @@ fn add_cases(result: &HuntResult, suite: &mut Suite) {
             ..Case::new("hunt".to_owned(), result.verdict().into())
         });
     }
+    suite.add_known(&result.tally.known);
 }

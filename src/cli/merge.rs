@@ -3,7 +3,9 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use super::ci::{CiArgs, Suite};
 use super::explore::{Shards, merge_shards};
+use super::hunt::add_cases;
 use super::stored_sweep::{load_stored_scenario, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
 use super::tested_program::note_unused;
@@ -21,8 +23,11 @@ const EXAMPLES: &str = "\
 Example:
   rumormill merge part-1 part-2 --out whole";
 
+const JUNIT_HELP: &str =
+    "Write the results of a hunt to FILE as JUnit XML, with a test case for each different failure";
+
 #[derive(clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("junit", |arg| arg.help(JUNIT_HELP)))]
 pub(super) struct Args {
     /// Folders of all shards, in any order.
     #[arg(value_name = "DIR", required = true)]
@@ -32,6 +37,8 @@ pub(super) struct Args {
     out: PathBuf,
     #[command(flatten)]
     exports: Exports,
+    #[command(flatten)]
+    ci: CiArgs,
 }
 
 pub(super) fn merge(
@@ -41,25 +48,9 @@ pub(super) fn merge(
     out: &mut dyn Write,
 ) -> CliResult {
     if args.parts.iter().any(|folder| stored_hunt::is_stored_hunt(folder)) {
-        let Exports { export_json, export_csv, svg, html, .. } = &args.exports;
-        let outputs = [
-            ("--export-json", export_json),
-            ("--export-csv", export_csv),
-            ("--svg", svg),
-            ("--html", &html.html),
-        ];
-        note_unused(&outputs.map(|(name, path)| (name, path.is_some())), "a hunt has no figures");
-        let whole = stored_hunt::merge(&args.parts, &args.out)?;
-        print(
-            out,
-            &if args.exports.json {
-                whole.to_json()
-            } else {
-                format_hunt(&whole, "", terminal, "", Vec::new())
-            },
-        )?;
-        return Ok(args.exports.to_exit_code(whole.verdict()));
+        return args.ci.report("merge", &[], |suite| merge_hunts(args, suite, terminal, out));
     }
+    note_unused(&[("--junit", args.ci.junit.is_some())], "only hunts are merged into test cases");
     let folders: Vec<&Path> = args.parts.iter().chain([&args.out]).map(PathBuf::as_path).collect();
     args.exports.check_output_paths(None, &folders)?;
     let (manifest, parts) = read_parts(&args.parts).map_err(|error| match error {
@@ -86,4 +77,22 @@ pub(super) fn merge(
     let sweep =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file: None };
     summary::print_summary(protocols, &args.exports, &sweep, None, terminal, out)
+}
+
+fn merge_hunts(args: &Args, suite: &mut Suite, terminal: Terminal, out: &mut dyn Write) -> CliResult {
+    let Exports { export_json, export_csv, svg, html, .. } = &args.exports;
+    let outputs = [
+        ("--export-json", export_json),
+        ("--export-csv", export_csv),
+        ("--svg", svg),
+        ("--html", &html.html),
+    ];
+    note_unused(&outputs.map(|(name, path)| (name, path.is_some())), "a hunt has no figures");
+
+    let whole = stored_hunt::merge(&args.parts, &args.out)?;
+    add_cases(&whole, suite);
+    let text =
+        if args.exports.json { whole.to_json() } else { format_hunt(&whole, "", terminal, "", Vec::new()) };
+    print(out, &text)?;
+    Ok(args.exports.to_exit_code(whole.verdict()))
 }

@@ -6,6 +6,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use clap::error::ErrorKind;
 use rumormill_core::internal::{SystemChoices, with_node_names, with_value};
 use serde_json::{Value, json};
 
@@ -14,6 +15,7 @@ use super::{Exit, Failure, print_note, regress};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::to_path;
 use crate::campaign::findings::save::{has_key, sanitize_file_name};
+use crate::campaign::known;
 use crate::deployment::{Deployment, FILE_NAME, Scalar};
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
@@ -55,8 +57,14 @@ pub(super) fn add_default(
         let inputs: Vec<String> = inputs.into_iter().flatten().flatten().cloned().collect();
         let files = if name == "regress" { regress::list_files(&inputs) } else { inputs };
         let mut changes = matches.try_get_many::<String>("set").ok().flatten().into_iter().flatten();
+        // An option such as --env needs a program. That error must not hide why the file cannot be read.
+        let lacks_program = || {
+            let parsed = command.clone().ignore_errors(false).try_get_matches_from(&words);
+            parsed.is_err_and(|error| error.kind() == ErrorKind::MissingRequiredArgument)
+        };
         !changes.any(|change| change.starts_with("protocol"))
-            && files.iter().any(|file| needs_system_file(file))
+            && (files.iter().any(|file| needs_system_file(file))
+                || (files.iter().any(|file| is_broken_file(file)) && lacks_program()))
     };
     if let Some(position) = words.iter().skip(1).position(|word| word == name).filter(|_| is_needed) {
         words.insert(position + 2, format!("--system={HERE}").into());
@@ -66,13 +74,23 @@ pub(super) fn add_default(
 
 /// Returns whether a file has a scenario that was saved from a system file, or that says nothing about its nodes.
 pub(super) fn needs_system_file(name: &str) -> bool {
-    // A pipe can be read only once.
-    let path = Some(to_path(name)).filter(|path| path.is_file());
-    let text = path.and_then(|path| String::from_utf8(to_utf8(read_bytes(name, &path).ok()?)).ok());
-    let Some(document) = text.and_then(|text| Document::parse(name, &text).ok()) else { return false };
+    let Some(document) = read_document(name) else { return false };
     let has = |key: &str| has_key(&document, key);
     let is_scenario = ["name", "faults", "nemesis", "operations", "workload"].into_iter().any(has);
     has("system") || (is_scenario && !has("protocol") && !has("tested_program"))
+}
+
+/// Returns whether a name is that of a file which is missing or is not JSON.
+fn is_broken_file(name: &str) -> bool {
+    let path = to_path(name);
+    if path.exists() { path.is_file() && read_document(name).is_none() } else { path.extension().is_some() }
+}
+
+fn read_document(name: &str) -> Option<Document> {
+    // A pipe can be read only once.
+    let path = Some(to_path(name)).filter(|path| path.is_file())?;
+    let text = String::from_utf8(to_utf8(read_bytes(name, &path).ok()?)).ok()?;
+    Document::parse(name, &text).ok()
 }
 
 /// Reads and checks a system file, or the one in a folder.
@@ -95,6 +113,7 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
         let error = ScenarioError::unknown_name("workload", deployment.workload(), &workloads);
         return Err(to_failure(&deployment, error.under_key("clients.workload")));
     }
+    known::check_names(&deployment).map_err(|error| to_failure(&deployment, error))?;
     let folder = deployment.to_absolute(".");
     let folder_name = folder.file_name().map(|name| sanitize_file_name(&name.to_string_lossy()));
     deployment.name.get_or_insert(folder_name.unwrap_or_else(|| "system".to_owned()));
@@ -197,6 +216,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     choices.draws_counts = saved.draws_counts;
     choices.final_requests = saved.final_requests;
     choices.load_arguments = saved.load_arguments;
+    choices.failure = saved.failure;
     // A saved scenario leaves out the keys that have the defaults of scenarios.
     if saved.roles.is_empty() {
         add_defaults(document, deployment);

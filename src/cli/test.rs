@@ -23,6 +23,7 @@ use super::{CliResult, FAILURES, Failure, SEEDS, fault_tolerance, print, print_n
 use crate::base::id::NodeId;
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save;
+use crate::campaign::known::Sorter;
 use crate::campaign::plan::kinds;
 use crate::campaign::progress::now;
 use crate::campaign::runner::seeds_from;
@@ -37,6 +38,7 @@ use crate::run::QuietPanics;
 use crate::sim::fault::NemesisKind;
 
 mod failure;
+mod findings;
 mod many_seeds;
 mod nodes;
 #[cfg(unix)]
@@ -163,6 +165,7 @@ struct VirtualTest<'a> {
     /// The file of `--save`, if it has been written.
     saved_first_seed: Option<&'a Path>,
     loaded: &'a LoadedScenario<'a>,
+    sorter: Sorter,
     terminal: Terminal,
     interrupt: &'a Interrupt,
     started_at: Instant,
@@ -251,6 +254,7 @@ fn load_and_test(
         args,
         saved_first_seed,
         loaded: &loaded,
+        sorter: Sorter::new(loaded.subject(), &settings),
         terminal,
         interrupt: &interrupt,
         started_at: now(),

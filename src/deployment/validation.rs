@@ -98,6 +98,9 @@ impl Deployment {
                 "the path is empty; for the file's own folder, write \".\"",
             )?;
         }
+        for (index, entry) in self.known.iter().enumerate() {
+            entry.validate().map_err(|error| error.under_key(&format!("known.{index}")))?;
+        }
         self.validate_faults()
     }
 
@@ -117,6 +120,7 @@ impl Deployment {
             ("checks", self.checks.len()),
             ("actions", self.actions.len()),
             ("vary", self.vary.len()),
+            ("known", self.known.len()),
             ("logs.never", self.logs.never.len()),
             ("logs.sometimes", self.logs.sometimes.len()),
             ("faults.links", self.faults.links.as_ref().map_or(0, Vec::len)),

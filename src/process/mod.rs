@@ -54,7 +54,7 @@ pub(crate) use real_time::{FullRun, run_in_full};
 pub use real_time::{Observed, RealTimeResult, run};
 pub(crate) use rumormill_linux::{DiskOptions, PrivatePaths, STOP_COUNTS};
 pub(crate) use variables::ChosenVariables;
-pub(crate) use violations::{is_caused_by_slowness, is_spin, is_start_failure};
+pub(crate) use violations::{ViolationKind, is_caused_by_slowness, is_spin, is_start_failure};
 pub(crate) use virtual_time::StartError;
 pub use virtual_time::{ProgramPool, UnsupportedProgram};
 

@@ -3,9 +3,12 @@
 use rumormill_core::internal::link_latencies;
 use serde::Serialize;
 use serde_json::value::RawValue;
+use serde_json::{Value, json};
 
+use super::failures::split_failures;
 use super::{FORMAT, Report, difference, load, map, network};
 use crate::base::hash::IndexMap;
+use crate::campaign::tally::Cause;
 use crate::run::{Stats, Summary};
 use crate::sim::ENGINE;
 use crate::workload::{Evidence, Metric, Verdict};
@@ -31,6 +34,7 @@ impl Report<'_> {
             warnings: &self.summary.warnings,
             notes: &self.notes,
             problems: self.summary.problems.iter().map(|problem| problem.text.as_str()).collect(),
+            findings: self.list_findings(),
             evidence: problem_evidence(self.summary),
             stories: &self.summary.stories,
             seed: self.scenario.seed,
@@ -54,6 +58,16 @@ impl Report<'_> {
             deterministic,
         };
         serde_json::to_string_pretty(&json).expect("a report can be written as JSON")
+    }
+
+    /// Returns the different failures of a system's run. `None` for other nodes.
+    fn list_findings(&self) -> Option<Vec<Value>> {
+        self.scenario.system.as_ref()?;
+        let to_json = |summary: &Summary| {
+            let Cause { identity, title, message, .. } = Cause::of_failure(self.scenario, summary);
+            json!({ "kind": title, "identity": identity, "message": message })
+        };
+        Some(split_failures(self.scenario, self.summary).iter().map(to_json).collect())
     }
 }
 
@@ -90,6 +104,8 @@ struct JsonReport<'a> {
     warnings: &'a [String],
     notes: &'a [String],
     problems: Vec<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    findings: Option<Vec<Value>>,
     evidence: Vec<ProblemEvidence<'a>>,
     stories: &'a [String],
     seed: u64,

@@ -20,11 +20,12 @@ mod forwarding;
 mod hang;
 mod history;
 mod hunt;
+pub(crate) mod known;
 mod pass;
 pub(crate) mod programs;
 mod seeds;
 
-pub(crate) use failure::Findings;
+pub(crate) use failure::{Findings, describe_further_failure};
 pub(crate) use history::HistoryReport;
 pub(crate) use hunt::{
     describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_progress,

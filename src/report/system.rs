@@ -6,6 +6,7 @@ use rumormill_core::internal::describe_variation;
 use super::terminal::{Row, join_facts};
 use crate::base::hash::IndexMap;
 use crate::base::text::format_count;
+use crate::campaign::tally::KnownTally;
 use crate::deployment::Scalar;
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -48,10 +49,12 @@ pub(super) fn to_rows(scenario: &Scenario, summary: &Summary) -> Vec<Row> {
 }
 
 /// Returns the rows for many seeds that pass. `reached` has the number of seeds in which each pattern was seen.
-pub(super) fn to_rows_of_seeds(scenario: &Scenario, reached: &[(&str, u64)]) -> Vec<Row> {
+pub(super) fn to_rows_of_seeds(scenario: &Scenario, known: &KnownTally, reached: &[(&str, u64)]) -> Vec<Row> {
     let Some(system) = &scenario.system else { return Vec::new() };
     let seen = reached.iter().filter(|(_, count)| *count > 0);
     let seen = join_facts(seen.map(|(name, count)| format!("{name} in {}", format_count(*count, "seed"))));
-    let facts = [("checks passed", join_facts(&system.checks)), ("seen", seen)];
+    // A known failure is that of a check, or may have kept one from running.
+    let checks = if known.runs == 0 { join_facts(&system.checks) } else { String::new() };
+    let facts = [("checks passed", checks), ("seen", seen)];
     facts.iter().filter(|(_, text)| !text.is_empty()).map(|(label, text)| Row::text(label, text)).collect()
 }

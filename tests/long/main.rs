@@ -41,6 +41,8 @@ mod host;
 mod hunt;
 mod hunt_plan;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod known_failures;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod manual;

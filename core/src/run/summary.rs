@@ -178,11 +178,10 @@ impl Summary {
             }
             Verdict::Fail => Fingerprint::Fail { workload, kind: kind_or(ProblemKind::Unspecified) },
         };
-        Some(match (&self.programs.identity, self.problems.first()) {
-            (Some((kind, words)), Some(problem)) if *kind == *problem.kind => {
-                format!("{fingerprint}: {words}")
-            }
-            _ => fingerprint.to_string(),
+        let words = self.problems.first().and_then(|problem| self.programs.identity_of(&problem.kind));
+        Some(match words {
+            Some(words) => format!("{fingerprint}: {words}"),
+            None => fingerprint.to_string(),
         })
     }
 

@@ -43,7 +43,8 @@ pub struct SystemChoices {
     /// The seed and the number with which the load has printed the requests. With them, `regress` sees whether the load has changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub load_arguments: Option<[u64; 2]>,
-    /// The identity of the failure that was saved. With it, `regress` can tell that failure from others.
+    /// The identity of the failure that was saved. If a run has several failures, reports and the shrinker
+    /// are about this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
 }

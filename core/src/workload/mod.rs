@@ -47,7 +47,7 @@ pub mod load;
 pub mod membership;
 pub mod model;
 pub(crate) mod problem_kind;
-mod problem_titles;
+pub(crate) mod problem_titles;
 pub(crate) mod recovery;
 pub(crate) mod remarks;
 pub(crate) mod request_texts;

@@ -15,6 +15,12 @@ pub fn problem_title(kind: &str) -> &str {
     built_in.map(title).or_else(of_anomaly).or_else(of_program).unwrap_or(kind)
 }
 
+/// Returns the identifiers of all kinds of problems that the built-in judges and the simulator report.
+pub fn list_problem_kinds() -> Vec<String> {
+    let ids = ProblemKind::IDS.iter().copied().chain(LogAnomaly::list_own_names());
+    ids.map(str::to_owned).chain(Kind::list_all().map(|kind| kind.to_string())).collect()
+}
+
 /// Names for those faults of external programs whose identifiers do not speak for themselves (src/process/violations.rs).
 const PROGRAM_TITLES: [(&str, &str); 13] = [
     ("not a message", "stray output"),

@@ -14,6 +14,9 @@ macro_rules! identifiers {
         }
 
         impl $name {
+            /// The identifiers of all variants.
+            $visibility const IDS: &'static [&'static str] = &[$($id,)*];
+
             /// Returns the stable identifier.
             $visibility const fn id(self) -> &'static str {
                 match self {

@@ -47,17 +47,30 @@ pub(crate) fn save_failure_of_program(
     scenario: &Scenario,
     program: Option<&SavedProgram>,
 ) -> Result<SavedFile, Failure> {
-    save_text(scenario, &explicit_json(protocol, scenario, program)?)
+    save_text(scenario, &explicit_json(protocol, scenario, program)?, Path::new(FOLDER))
+}
+
+/// Saves the failure of a hunt. If that fails, and the hunt has a folder of its own, saves it in there.
+pub(crate) fn save_failure_of_hunt(
+    subject: Subject,
+    scenario: &Scenario,
+    hunt_folder: Option<&Path>,
+) -> Result<SavedFile, Failure> {
+    let text = explicit_json(subject.protocol, scenario, subject.to_saved_program().as_ref())?;
+    match (save_text(scenario, &text, Path::new(FOLDER)), hunt_folder) {
+        (Err(_), Some(folder)) => save_text(scenario, &text, &folder.join(FOLDER)),
+        (result, _) => result,
+    }
 }
 
 /// Saves a scenario that still draws from its seed. Writing its choices out would need a run that ends.
 pub(crate) fn save_as_drawn(scenario: &Scenario) -> Result<PathBuf, Failure> {
-    Ok(save_text(scenario, &to_document(scenario)?.root().pretty())?.path)
+    Ok(save_text(scenario, &to_document(scenario)?.root().pretty(), Path::new(FOLDER))?.path)
 }
 
-fn save_text(scenario: &Scenario, text: &str) -> Result<SavedFile, Failure> {
-    let folder = Path::new(FOLDER);
-    let to_failure = |error| Failure::io("failures/: cannot save the failing scenario", &error);
+fn save_text(scenario: &Scenario, text: &str, folder: &Path) -> Result<SavedFile, Failure> {
+    let to_failure =
+        |error| Failure::io(&format!("{}/: cannot save the failing scenario", folder.display()), &error);
     std::fs::create_dir_all(folder).map_err(to_failure)?;
     let name = format!("{}-seed-{}", sanitize_file_name(&scenario.name), scenario.seed);
     let numbered_path = |number: u32| match number {

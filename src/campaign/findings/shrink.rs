@@ -36,7 +36,8 @@ pub(crate) struct SearchLimits {
     pub(crate) start: Option<SearchPosition>,
 }
 
-/// An explicit scenario with the summary of its run.
+/// A scenario with the summary of its run.
+#[derive(Clone)]
 pub(crate) struct ScenarioRun {
     pub(crate) scenario: Scenario,
     pub(crate) summary: Summary,
@@ -125,8 +126,10 @@ pub(crate) fn search(
     let protocol = subject.protocol;
     let jobs = limits.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
-    let observed = &failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
-    let ObservedRun { explicit, summary: before } = observed;
+    let mut observed = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
+    // A candidate may have further failures. With the identity, its summary begins with this one.
+    observed.explicit.scenario = with_identity(observed.explicit.scenario, &observed.summary);
+    let ObservedRun { explicit, summary: before } = &observed;
     let is_unchecked = failing.is_repeatable.is_none();
     let mut is_repeatable = failing.is_repeatable.unwrap_or(true);
     let failing = &explicit.scenario;

@@ -2,12 +2,13 @@
 //!
 //! Which run best shows a failure is known only at the end. Until then the first run of each is kept in a file, in case the hunt is killed.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Instant;
 
 use super::{Hunt, MeasuredRun, repetition};
-use crate::campaign::findings::save::{SavedFile, save_failure_of_program};
-use crate::campaign::findings::{FailedRuns, MAX_DIFFERENT_FAILURES};
+use crate::campaign::findings::save::{SavedFile, save_failure_of_hunt};
+use crate::campaign::findings::{FailedRun, FailedRuns, MAX_DIFFERENT_FAILURES};
 use crate::campaign::hunt_result::{Finding, HuntResult};
 use crate::campaign::plan::Strategy;
 use crate::campaign::stored_hunt;
@@ -24,6 +25,8 @@ pub(super) struct Journal<'a> {
     saved: Vec<(Finding, SavedFile)>,
     /// Those of them that have not been counted, because an earlier seed is still running.
     uncounted: Vec<MeasuredRun>,
+    /// The identities of the failures that the user has been told about.
+    announced: BTreeSet<String>,
     /// The failures of an unfinished hunt with the same folder.
     earlier: Vec<Finding>,
 }
@@ -37,32 +40,58 @@ impl<'a> Journal<'a> {
             first_result_at: None,
             saved: Vec::new(),
             uncounted: Vec::new(),
+            announced: BTreeSet::new(),
             earlier,
         }
     }
 
-    /// Saves a run that fails, unless a saved one has the same problem and no other faults. Errors are reported when the hunt ends, and saves again.
+    /// Saves and announces the new failures of a run.
     pub(super) fn save(&mut self, run: &MeasuredRun) {
-        let Some(failure) = &run.failure else { return };
+        let saved_count = self.saved.len();
+        for failure in &run.failures {
+            let file = self.save_failure(failure);
+            if self.announced.len() < MAX_DIFFERENT_FAILURES
+                && self.announced.insert(failure.cause.identity.clone())
+            {
+                (self.hunt.announce)(&failure.cause, run.outcome.seed, file.as_deref());
+            }
+        }
+        if self.saved.len() > saved_count {
+            self.uncounted.push(run.clone());
+            self.store_unfinished();
+        }
+    }
+
+    /// Saves a failure, unless a saved one has the same problem and no other faults. Errors are reported when
+    /// the hunt ends, and saves again.
+    fn save_failure(&mut self, failure: &FailedRun) -> Option<PathBuf> {
         if self.saved.len() >= MAX_DIFFERENT_FAILURES
             || self.saved.iter().any(|(finding, _)| failure.is_explained_by(finding))
         {
-            return;
+            return None;
         }
-        let subject = self.hunt.subject;
-        let program = subject.to_saved_program();
-        let Ok(file) = save_failure_of_program(subject.protocol, &failure.scenario, program.as_ref()) else {
-            return;
-        };
-        self.saved.push((failure.to_saved_finding(subject, &file.path), file));
-        self.uncounted.push(run.clone());
+        let file = save_failure_of_hunt(self.hunt.subject, &failure.scenario, self.hunt.folder).ok()?;
+        self.saved.push((failure.to_saved_finding(self.hunt.subject, &file.path), file.clone()));
+        Some(file.path)
+    }
 
+    /// Returns the result so far, with the failures as they were saved.
+    pub(super) fn to_unfinished_result(&self) -> HuntResult {
+        let mut unfinished = HuntResult::default();
+        for (finding, _) in &self.saved {
+            unfinished.add_failures(vec![finding.clone()]);
+        }
+        let mut result = self.to_result(unfinished.failures);
+        for run in &self.uncounted {
+            add_run(&mut result, run);
+        }
+        result
+    }
+
+    /// Writes the result so far to the folder of the hunt, if it has one.
+    pub(super) fn store_unfinished(&self) {
         if let Some(folder) = self.hunt.folder {
-            let mut result = self.to_result(self.saved.iter().map(|(finding, _)| finding.clone()).collect());
-            for run in &self.uncounted {
-                add_run(&mut result, run);
-            }
-            _ = stored_hunt::store(result, folder);
+            _ = stored_hunt::store(self.to_unfinished_result(), folder);
         }
     }
 
@@ -76,8 +105,8 @@ impl<'a> Journal<'a> {
             self.result.not_deterministic =
                 Some(repetition::examine(self.hunt.subject.protocol, scenario, rerun));
         }
-        if let Some(failure) = run.failure {
-            self.failed_runs.add(*failure);
+        for failure in run.failures {
+            self.failed_runs.add(failure);
         }
     }
 
@@ -95,11 +124,9 @@ impl<'a> Journal<'a> {
         {
             result.tally.runs += finding.runs;
             result.tally.failed_runs += finding.runs;
-            result.add_failure(finding.clone());
+            result.failures.push(finding.clone());
         }
-        for finding in findings {
-            result.add_failure(finding);
-        }
+        result.add_failures(findings);
         result
     }
 
@@ -107,7 +134,7 @@ impl<'a> Journal<'a> {
     pub(super) fn remove_replaced_files(&self, examined: &[PathBuf], result: &HuntResult) {
         // A file that stays is only one more example of a failure, so errors are ignored.
         for (saved, SavedFile { path, is_new }) in &self.saved {
-            if !result.failures.iter().any(|finding| finding.explains(saved)) {
+            if !result.failures.iter().any(|finding| finding.stands_for(saved)) {
                 continue;
             }
             if *is_new && !examined.contains(path) {
@@ -133,6 +160,8 @@ fn add_run(result: &mut HuntResult, run: &MeasuredRun) {
     result.tally.add(&run.outcome);
     result.reached.add(&run.reach);
     result.spins |= run.spins;
+    let is_judged = run.outcome.verdict != Verdict::Unknown && run.outcome.known.unjudged_runs == 0;
+    result.judged_fault_runs += u64::from(is_judged && run.reach.fault_count() > 0);
     result.judged_stress_runs +=
         u64::from(run.strategy == Strategy::Stress && run.outcome.verdict != Verdict::Unknown);
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use rumormill_core::internal::{ExplicitRecorder, Steering, WarningTopic};
+use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, Steering, WarningTopic};
 
 use super::deadline::Deadline;
 use super::repetition::Repetition;
@@ -12,11 +12,14 @@ use crate::base::thread_pool::lock;
 use crate::campaign::findings::FailedRun;
 use crate::campaign::findings::failing_run::ObservedRun;
 use crate::campaign::findings::save::with_identity;
+use crate::campaign::findings::shrink::ScenarioRun;
+use crate::campaign::known::Sorter;
 use crate::campaign::pace::RequestLog;
 use crate::campaign::plan::{Driver, Plan, PlannedRun, Strategy};
 use crate::campaign::reach::{Reach, ReachCounter};
 use crate::campaign::subject::{Subject, require_start};
 use crate::campaign::tally::RunOutcome;
+use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -34,7 +37,12 @@ pub(crate) struct MeasuredRun {
     pub(crate) spins: bool,
     /// Whether too few requests have succeeded for a verdict, or the nemesis has had no time for a fault.
     pub(crate) is_too_small: bool,
-    pub(crate) failure: Option<Box<FailedRun>>,
+    /// Its new failures.
+    pub(crate) failures: Vec<FailedRun>,
+    /// Whether it has any failure, even a known one.
+    pub(crate) has_failed: bool,
+    /// Whether a check of the system has passed.
+    pub(crate) has_passed_check: bool,
     /// The scenario, if two runs of it have differed.
     pub(super) diverged: Option<Box<Scenario>>,
 }
@@ -44,17 +52,18 @@ impl MeasuredRun {
     ///
     /// Returns `None` if the run was still under way at the deadline.
     pub(super) fn of_seed(
-        subject: Subject,
+        sorter: Sorter,
         plan: &Plan,
         seed: u64,
         deadline: Option<Instant>,
         repetition: Repetition,
     ) -> Option<MeasuredRun> {
+        let subject = sorter.subject;
         let deadline = Arc::new(Deadline::new(deadline));
         let name = format!("seed {seed}");
         let make = |planned| match subject.program {
-            Some(_) => measure(subject, &planned, Arc::clone(&deadline), None, &name).0,
-            None => measure_rust_nodes(subject, &planned, repetition, &name),
+            Some(_) => measure(sorter, &planned, Arc::clone(&deadline), None, &name).0,
+            None => measure_rust_nodes(sorter, &planned, repetition, &name),
         };
         let mut run = make(plan.to_run(subject.protocol, seed));
         if run.is_too_small
@@ -81,19 +90,20 @@ impl MeasuredRun {
 
     /// Makes a run of the calibration. A server that does not start is an error.
     pub(crate) fn of_trial(
-        subject: Subject,
+        sorter: Sorter,
         scenario: &Scenario,
         mut log: RequestLog,
     ) -> Result<(MeasuredRun, RequestLog), Failure> {
+        let subject = sorter.subject;
         let (mut run, summary) = measure(
-            subject,
+            sorter,
             &PlannedRun::new(scenario.clone()),
             Arc::default(),
             Some(&mut log),
             "calibration",
         );
         require_start(&summary)?;
-        if subject.program.is_none() && run.failure.is_some() {
+        if subject.program.is_none() && run.has_failed {
             run.repeat(subject, scenario, &summary);
         }
         Ok((run, log))
@@ -123,7 +133,33 @@ impl MeasuredRun {
             Verdict::Unknown => summary.problems.is_empty(),
             Verdict::Fail => false,
         };
-        MeasuredRun { outcome, strategy, reach, busiest, spins, is_too_small, failure: None, diverged: None }
+        MeasuredRun {
+            has_failed: outcome.verdict == Verdict::Fail,
+            has_passed_check: !summary.programs.passed_checks.is_empty(),
+            outcome,
+            strategy,
+            reach,
+            busiest,
+            spins,
+            is_too_small,
+            failures: Vec::new(),
+            diverged: None,
+        }
+    }
+
+    /// Sorts the failures of the run, and keeps the new ones.
+    fn add_failures(&mut self, sorter: Sorter, explicit: &ExplicitScenario, summary: &Summary) {
+        let run = ScenarioRun { scenario: explicit.scenario.clone(), summary: summary.clone() };
+        let sorted = sorter.sort(run, &Scenario::clone);
+        let RunOutcome { verdict, cause, further_causes, known, .. } = sorted.to_outcome();
+        self.outcome = RunOutcome { verdict, cause, further_causes, known, ..self.outcome.clone() };
+
+        for ScenarioRun { scenario, summary } in sorted.failures() {
+            let is_observed = scenario.system.is_some() && scenario.faults == explicit.scenario.faults;
+            let observe = || Arc::new(ObservedRun { explicit: explicit.clone(), summary: summary.clone() });
+            let failure = FailedRun::new(with_identity(scenario.clone(), summary), summary);
+            self.failures.push(FailedRun { observed: is_observed.then(observe), ..failure });
+        }
     }
 }
 
@@ -134,13 +170,14 @@ fn new_counter(scenario: &Scenario) -> ReachCounter {
 /// Like [`measure`], but first without the digest, the figures and the list of requests. Most runs pass,
 /// and need none of them.
 fn measure_rust_nodes(
-    subject: Subject,
+    sorter: Sorter,
     planned: &PlannedRun,
     repetition: Repetition,
     name: &str,
 ) -> MeasuredRun {
     let scenario = &planned.scenario;
-    let measure_in_full = || measure(subject, planned, Arc::default(), None, name);
+    let subject = sorter.subject;
+    let measure_in_full = || measure(sorter, planned, Arc::default(), None, name);
     if repetition == Repetition::Always {
         let (mut run, summary) = measure_in_full();
         run.repeat(subject, scenario, &summary);
@@ -168,13 +205,14 @@ fn measure_rust_nodes(
 
 /// Runs a scenario. `name` says which run of the hunt it is.
 fn measure(
-    subject: Subject,
+    sorter: Sorter,
     planned: &PlannedRun,
     deadline: Arc<Deadline>,
     log: Option<&mut RequestLog>,
     name: &str,
 ) -> (MeasuredRun, Summary) {
     let PlannedRun { ref scenario, max_restarts, ref driver, .. } = *planned;
+    let subject = sorter.subject;
     let steering = Steering {
         max_restarts,
         driver: driver.as_ref().map(Driver::to_shared),
@@ -188,36 +226,22 @@ fn measure(
     let summary = subject.protocol.run_steered(scenario, &steering, &mut observers);
 
     let mut run = MeasuredRun::new(planned, &summary, counter);
-    let MeasuredRun { outcome, reach, failure, .. } = &mut run;
     if let Some(Driver::Steps(driver)) = &driver {
-        reach.steps = lock(driver).to_coverage(scenario, &summary);
+        run.reach.steps = lock(driver).to_coverage(scenario, &summary);
     }
 
-    match outcome.verdict {
-        Verdict::Pass => {}
-        Verdict::Unknown => outcome.cause.message += &format!(" ({name})"),
-        Verdict::Fail => {
-            let mut explicit = recorder.finish(scenario, Some(&summary));
-            if driver.is_some() {
-                explicit.scenario.faults.clone_from(&summary.faults);
-            }
-            if let Some(Driver::Steps(driver)) = &driver {
-                lock(driver).write_out(&mut explicit.scenario);
-            }
-            let scenario = with_identity(explicit.scenario.clone(), &summary);
-            let observed = scenario
-                .system
-                .is_some()
-                .then(|| Arc::new(ObservedRun { explicit, summary: summary.clone() }));
-            let faults = reach.faults.keys().copied().collect();
-            *failure = Some(Box::new(FailedRun {
-                cause: outcome.cause.clone(),
-                faults,
-                count: 1,
-                scenario,
-                observed,
-            }));
+    if run.has_failed && !has_cancelled() {
+        let mut explicit = recorder.finish(scenario, Some(&summary));
+        if driver.is_some() {
+            explicit.scenario.faults.clone_from(&summary.faults);
         }
+        if let Some(Driver::Steps(driver)) = &driver {
+            lock(driver).write_out(&mut explicit.scenario);
+        }
+        run.add_failures(sorter, &explicit, &summary);
+    }
+    if run.outcome.verdict == Verdict::Unknown {
+        run.outcome.cause.message += &format!(" ({name})");
     }
 
     (run, summary)

@@ -2,6 +2,7 @@
 
 use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects};
 
+use super::KnownTally;
 use crate::base::hash::IndexMap;
 use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
@@ -18,10 +19,13 @@ pub(crate) struct RunOutcome {
     pub(crate) verdict: Verdict,
     /// Why the run does not pass. Its texts are empty if it does.
     pub(crate) cause: Cause,
+    /// The other failures of a run that has several.
+    pub(crate) further_causes: Vec<Cause>,
+    pub(crate) known: KnownTally,
     pub(crate) warnings: Vec<WarningGroup>,
     /// The names of the kinds of faults, each with whether a fault of that kind took effect.
-    pub(super) fault_kinds: IndexMap<&'static str, bool>,
-    pub(super) coverage: FaultCoverage,
+    pub(crate) fault_kinds: IndexMap<&'static str, bool>,
+    pub(crate) coverage: FaultCoverage,
 }
 
 /// The reason for a failure, or for an unknown verdict.
@@ -31,7 +35,23 @@ pub(crate) struct Cause {
     pub(crate) identity: String,
     /// A few words, such as "value lost".
     pub(crate) title: String,
+    /// The part of the identity that tells it from others with this title.
+    pub(crate) words: Option<String>,
     pub(crate) message: String,
+}
+
+impl Cause {
+    /// Returns the cause of a run that fails: its first problem, or else an expectation that it misses.
+    pub(crate) fn of_failure(scenario: &Scenario, summary: &Summary) -> Cause {
+        let report = Report::new(scenario, summary, Overridden::Yes, "");
+        let words = summary.problems.first().and_then(|problem| summary.programs.identity_of(&problem.kind));
+        Cause {
+            identity: summary.fingerprint(scenario).unwrap_or_default(),
+            title: report.name_problem(),
+            words: words.map(str::to_owned),
+            message: report.describe_cause(),
+        }
+    }
 }
 
 impl RunOutcome {
@@ -41,15 +61,12 @@ impl RunOutcome {
             Verdict::Pass if !report.unmet_expectations().is_empty() => Verdict::Fail,
             verdict => verdict,
         };
-        let to_cause = |message| Cause {
-            identity: summary.fingerprint(scenario).unwrap_or_default(),
-            title: report.name_problem(),
-            message,
-        };
         let cause = match verdict {
             Verdict::Pass => Cause::default(),
-            Verdict::Fail => to_cause(report.describe_cause()),
-            Verdict::Unknown => to_cause(report.explain_unknown()),
+            Verdict::Fail => Cause::of_failure(scenario, summary),
+            Verdict::Unknown => {
+                Cause { message: report.explain_unknown(), ..Cause::of_failure(scenario, summary) }
+            }
         };
 
         // If each seed draws its own kinds, some often do nothing. The tally says which have done nothing in all runs.
@@ -68,6 +85,8 @@ impl RunOutcome {
             seed: scenario.seed,
             verdict,
             cause,
+            further_causes: Vec::new(),
+            known: KnownTally::default(),
             warnings,
             fault_kinds,
             coverage: fault_coverage(summary, scenario),

@@ -48,6 +48,15 @@ impl FollowUp {
         self
     }
 
+    /// Adds the file or the error of a further search.
+    pub(super) fn add_search(&mut self, search: Result<ShrinkResult, Failure>) {
+        let status = search.and_then(|result| {
+            self.saved.extend(result.write_result.is_ok().then(|| result.path.clone()));
+            result.into_status()
+        });
+        self.status = self.status.clone().and(status);
+    }
+
     /// Adds the saved files and the command that continues the search to the JSON of a report.
     pub(super) fn add_to_json(&self, json: &str) -> String {
         let saved: Vec<_> = self.saved.iter().map(|path| path.to_string_lossy()).collect();
@@ -158,7 +167,11 @@ impl VirtualTest<'_> {
     }
 
     /// Shrinks a failure. The result goes next to `saved_path`, with the extension `.small.json`.
-    fn shrink(&self, failing: &mut FailingRun, saved_path: &Path) -> Result<ShrinkResult, Failure> {
+    pub(super) fn shrink(
+        &self,
+        failing: &mut FailingRun,
+        saved_path: &Path,
+    ) -> Result<ShrinkResult, Failure> {
         let limits = SearchLimits { budget: self.args.budget, jobs: self.args.jobs, start: None };
         let result =
             search(self.built_in, failing, &saved_path.with_extension("small.json"), limits, self.interrupt)?;

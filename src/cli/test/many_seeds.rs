@@ -8,20 +8,24 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::failure::FollowUp;
+use super::findings::{self, add_further_cases, list_control_rows};
 use super::{Args, VirtualTest, replay_command};
 use crate::base::text::format_count;
 use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::findings::shrink::ScenarioRun;
+use crate::campaign::known::SortedRun;
 use crate::campaign::progress::now;
 use crate::campaign::seeds::{CountedSeed, CountedSeeds, SeedRun, count_seeds};
 use crate::campaign::subject::Subject;
-use crate::campaign::tally::{CountedWarning, SeedResults};
+use crate::campaign::tally::{CountedFailure, CountedWarning, SeedResults};
 use crate::campaign::tracing::{RecordOptions, TracedRun};
-use crate::cli::ci::{Case, Suite};
+use crate::cli::ci::{Case, Outcome, Suite};
 use crate::cli::early_stop::CoveredSeeds;
 use crate::cli::page::{Annotations, RunPage, rerun_for_page};
 use crate::cli::progress::progress_output;
 use crate::cli::{CliResult, Failure, extend_json, load, print};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
+use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::report::verbose::{command_row, paragraph, row};
@@ -47,7 +51,7 @@ pub(super) fn test(
     let columns = &load::table_columns(&args.figures, loaded, &[])?;
     let to_scenario = |seed| Scenario { seed, ..base.clone() };
     let batch = args.stop.to_batch(seeds.clone(), args.jobs, interrupt.flag());
-    let run_seed = |seed| SeedRun::simulate(subject, to_scenario(seed), columns).map(Some);
+    let run_seed = |seed| SeedRun::simulate(test.sorter, to_scenario(seed), columns).map(Some);
     let CountedSeeds { results, example, end } =
         count_seeds(&batch, columns, &run_seed, &mut add_cases(subject, suite))?;
 
@@ -61,20 +65,34 @@ pub(super) fn test(
         requested_runs,
         stop_rows: &covered.to_rows(),
     };
-    let scenario = to_scenario(example.as_ref().map_or(seeds.start, |run| run.scenario.seed));
+    suite.add_known(&results.tally.known);
+    if results.tally.has_only_unjudged_runs() {
+        suite.add(Case {
+            message: NOTHING_TO_JUDGE.to_owned(),
+            ..Case::new("test".to_owned(), Outcome::Unknown)
+        });
+    }
+    let sorted = example.map(|run| run.sorted);
+    let scenario = sorted.as_ref().map_or_else(|| to_scenario(seeds.start), |run| run.first.scenario.clone());
     let complete = check_complete(stats, requested_runs);
-    let example = example.map(|run| run.summary);
     let failing = stats
         .first
         .as_ref()
-        .and(example.as_ref())
-        .map(|summary| FailingRun::after_seed(loaded.subject(), &scenario, summary, progress_output()));
-    let follow_up = match (example.filter(|_| !args.json && !terminal.is_verbose()), failing) {
-        (Some(summary), Some(failing)) if complete.is_ok() => {
-            explain_first_failure(test, report, &scenario, &summary, failing, out)?
+        .and(sorted.as_ref())
+        .map(|run| FailingRun::after_seed(subject, &scenario, &run.first.summary, progress_output()));
+    let explained = if args.json || terminal.is_verbose() { None } else { sorted.as_ref() };
+    let mut follow_up = match (explained, failing) {
+        (Some(run), Some(failing)) if complete.is_ok() => {
+            explain_first_failure(test, report, run, failing, out)?
         }
-        (example, failing) => summarize(test, report, &scenario, example.as_ref(), failing, out)?,
+        (run, failing) => {
+            summarize(test, report, &scenario, run.map(|run| &run.first.summary), failing, out)?
+        }
     };
+    if let Some(sorted) = &sorted {
+        test.shrink_further(sorted, &mut follow_up, out)?;
+        print(out, &test.format_entries(sorted))?;
+    }
     follow_up.add_to_case(suite, scenario.seed);
     let follow_up = follow_up.with_first_seed(test.saved_first_seed);
     print(out, &format_ending(args, terminal, report, &covered, &follow_up))?;
@@ -83,24 +101,28 @@ pub(super) fn test(
         let replay = replay_command(test.loaded.subject(), scenario.seed);
         rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
     }
-    follow_up.status.and(complete).map(|()| exit_code(results.tally.verdicts().verdict()))
+    follow_up.status.and(complete).map(|()| exit_code(report.verdict()))
 }
 
-/// Prints the short report of seeds of which some fail. It explains the first one, whose run is `summary`.
+/// Prints the short report of seeds of which some fail. It explains the first one, which is `sorted`.
 fn explain_first_failure(
     test: &VirtualTest<'_>,
     seeds: SeedsReport<'_>,
-    scenario: &Scenario,
-    summary: &Summary,
+    sorted: &SortedRun,
     mut failing: FailingRun,
     out: &mut dyn Write,
 ) -> Result<FollowUp, Failure> {
+    let ScenarioRun { scenario, summary } = &sorted.first;
     // Seeds run without observers. One more run gives the diagram, the page and the saved scenario, and shows whether the failure repeats.
     let (html, is_drawn) = (&test.args.html, !test.args.shrink);
     let page_window = (is_drawn && html.html.is_some()).then_some(Window::ALL);
     let options = RecordOptions { wants_timeline: is_drawn, page_window, ..RecordOptions::default() };
-    let run = failing.run(options, test.interrupt).ok();
-    let mut findings = Findings { seeds: Some(seeds), ..Findings::default() };
+    let mut run = failing.run(options, test.interrupt).ok();
+    if let Some(run) = &mut run {
+        sorted.remove_known(&mut run.summary);
+    }
+    let mut findings =
+        Findings { seeds: Some(seeds), remarks: list_control_rows(sorted), ..Findings::default() };
     let summary = match &run {
         Some(run) if run.summary.verdict == summary.verdict => {
             findings.timeline = run.timeline.as_ref();
@@ -178,13 +200,17 @@ pub(super) fn add_cases<T>(subject: Subject, suite: &mut Suite) -> impl FnMut(&C
         }
         suite.add(match run {
             Some(run) => {
-                let report = Report::new(&run.scenario, &run.summary, Overridden::Yes, "");
+                let report =
+                    Report::new(&run.sorted.first.scenario, &run.sorted.first.summary, Overridden::Yes, "");
                 Case::of_seed(&report, outcome.verdict, *elapsed, &|seed| replay_command(subject, seed))
             }
             None => {
                 Case { elapsed: *elapsed, ..Case::new(Case::name_seed(outcome.seed), outcome.verdict.into()) }
             }
         });
+        if let Some(run) = run {
+            add_further_cases(subject, &run.sorted, suite);
+        }
     }
 }
 
@@ -200,7 +226,8 @@ pub(super) fn format_summary(
     if report.results.stats.runs == 0 || args.json {
         String::new()
     } else if terminal.is_verbose() {
-        format_in_full(subject, report, saved_path) + &format_rows(terminal, report.stop_rows)
+        format_in_full(subject, report, saved_path)
+            + &format_rows(terminal, &[&report.results.tally.known.to_rows(), report.stop_rows].concat())
     } else {
         report.pass_text(terminal, elapsed)
     }
@@ -247,6 +274,10 @@ fn format_conclusion(SeedsReport { results, requested_runs, .. }: SeedsReport<'_
         None if *runs < requested_runs => {
             format!("The test is not complete: {runs} of {requested_runs} runs were made.")
         }
+        None if tally.has_only_unjudged_runs() => format!("This proves nothing: {NOTHING_TO_JUDGE}."),
+        None if tally.known.runs > 0 && stats.unknown == 0 => {
+            format!("No run had a new failure, and {}.", tally.known.describe_count())
+        }
         None if tally.has_only_idle_faults() && stats.unknown == 0 => {
             format!("No run failed, but {NO_FAULT_TOOK_EFFECT}.")
         }
@@ -256,9 +287,9 @@ fn format_conclusion(SeedsReport { results, requested_runs, .. }: SeedsReport<'_
 
 /// Returns the summary with all figures.
 fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<&Path>) -> String {
-    let SeedsReport { scenario, requested_runs, .. } = report;
+    let scenario = report.scenario;
     let stats = &report.results.stats;
-    let verdict = stats.verdicts().headline(requested_runs);
+    let verdict = report.verdict().to_string().to_uppercase();
     let workload = &scenario.workload;
     let nodes = format_count(scenario.members().present_count().into(), "node");
     let totals_line = format!(
@@ -307,7 +338,7 @@ fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
         "seeds": format_seeds(seeds),
         "failed_seeds": report.results.failing_seeds,
         "unknown_seeds": report.results.unknown_seeds,
-        "verdict": report.results.tally.verdicts().verdict_of(requested_runs),
+        "verdict": report.verdict(),
         "warnings": report.results.tally.warnings,
         "runs": stats.runs,
         "complete": stats.runs == requested_runs,
@@ -328,5 +359,13 @@ fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
     for ((_, name), count) in FAULT_EVENTS.iter().zip(stats.acted) {
         json["seeds_in_which"][name] = count.into();
     }
-    format!("{json:#}\n")
+    if scenario.system.is_none() {
+        return format!("{json:#}\n");
+    }
+    let tally = &report.results.tally;
+    let to_finding = |(identity, failure): (&String, &CountedFailure)| json!({ "kind": failure.title, "identity": identity, "runs": failure.runs, "seed": failure.first_seed });
+    extend_json(
+        &format!("{json:#}"),
+        &findings::to_json(tally.failures.iter().map(to_finding).collect(), &tally.known),
+    )
 }

@@ -10,6 +10,8 @@ use super::failure::FollowUp;
 use super::{Args, many_seeds, replay_command};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::campaign::findings::shrink::ScenarioRun;
+use crate::campaign::known::SortedRun;
 use crate::campaign::progress::now;
 use crate::campaign::seeds::{CountedSeeds, SeedRun, count_seeds};
 use crate::campaign::tracing::{self, FileTracer};
@@ -265,8 +267,7 @@ impl RealTimeTest<'_> {
         let run_seed = |seed| {
             let run = self.run(seed, Some(seed), &mut None)?;
             Ok(run.map(|RecordedRun { summary, timeline, .. }| SeedRun {
-                scenario: self.scenario(seed),
-                summary,
+                sorted: SortedRun::unchanged(ScenarioRun { scenario: self.scenario(seed), summary }),
                 events: timeline,
             }))
         };
@@ -288,8 +289,8 @@ impl RealTimeTest<'_> {
             stop_rows: &covered.to_rows(),
         };
         let text = match example.filter(|_| !self.args.json && !self.terminal.is_verbose()) {
-            Some(SeedRun { scenario, summary, events: timeline }) => self.explain_failure(
-                &Report::new(&scenario, &summary, Overridden::Yes, ""),
+            Some(SeedRun { sorted, events: timeline }) => self.explain_failure(
+                &Report::new(&sorted.first.scenario, &sorted.first.summary, Overridden::Yes, ""),
                 &timeline,
                 Some(report),
                 started_at,

@@ -2,21 +2,29 @@
 
 use std::io::Write;
 
+use rumormill_core::internal::ProblemKind;
+
 use super::failure::FollowUp;
+use super::findings::{self, add_further_cases, list_control_rows};
 use super::{VirtualTest, replay_command};
 use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::findings::shrink::ScenarioRun;
+use crate::campaign::known::SortedRun;
 use crate::campaign::progress::now;
-use crate::campaign::tracing::{RecordOptions, TracedRun};
+use crate::campaign::tracing::{NOT_JUDGED, RecordOptions, TracedRun};
 use crate::cli::ci::{Case, Suite};
 use crate::cli::output_paths::choose_report_writer;
 use crate::cli::page::RunPage;
 use crate::cli::progress::progress_output;
-use crate::cli::{CliResult, format_row, load, print};
+use crate::cli::{CliResult, Failure, extend_json, format_row, load, print};
 use crate::report::short::Findings;
+use crate::report::short::known::NOTHING_TO_JUDGE;
+use crate::report::terminal::format_rows;
 use crate::report::{Overridden, Report};
 use crate::run::Summary;
 use crate::sweep::columns::Column;
 use crate::watch::transcript::Window;
+use crate::workload::{Problem, Verdict};
 
 pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Write) -> CliResult {
     let VirtualTest { args, loaded, terminal, interrupt, .. } = *test;
@@ -32,7 +40,18 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         will_shrink: args.shrink,
     };
     let mut failing = FailingRun::new(subject, scenario, progress_output());
-    let TracedRun { summary, trace_result, recording, mut timeline } = failing.run(options, interrupt)?;
+    let mut run = failing.run(options, interrupt)?;
+    let sorted = sort_failures(test, &run.summary)?;
+    let scenario = &sorted.first.scenario;
+    if sorted.is_changed && sorted.first.summary.verdict == Verdict::Fail {
+        // The report is about the first new failure, which may be that of a control.
+        failing = FailingRun::new(subject, scenario, progress_output());
+        run = failing.run(options, interrupt)?;
+        sorted.remove_known(&mut run.summary);
+    } else if sorted.is_changed {
+        run.summary = sorted.first.summary.clone();
+    }
+    let TracedRun { summary, trace_result, recording, mut timeline } = run;
     if scenario.program.is_some()
         && !args.shrink
         && timeline.as_ref().is_some_and(|timeline| !timeline.is_complete())
@@ -51,13 +70,24 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     suite.add(Case::of_seed(&report, report.outcome(), now() - test.started_at, &|seed| {
         replay_command(subject, seed)
     }));
+    add_further_cases(subject, &sorted, suite);
+    suite.add_known(&sorted.known);
+    let known_rows = sorted.known.to_rows();
     let mut follow_up = None;
     match args.format_report(&report, terminal, test.started_at) {
         // The JSON names the saved files, so it is printed last.
         Some(_) if args.json => {}
-        Some(text) => print(out, &text)?,
+        Some(_) if sorted.known.runs > 0 && !terminal.is_verbose() => {
+            print(out, &report.known_text(terminal, &sorted.known))?
+        }
+        Some(text) if known_rows.is_empty() => print(out, &text)?,
+        Some(text) => print(out, &format!("{text}\n{}", format_rows(terminal, &known_rows)))?,
         None => {
-            let findings = Findings { timeline: timeline.as_ref(), ..Findings::default() };
+            let findings = Findings {
+                timeline: timeline.as_ref(),
+                remarks: [list_control_rows(&sorted), known_rows].concat(),
+                ..Findings::default()
+            };
             follow_up = Some(test.explain_failure(&mut failing, &report, findings, out)?);
         }
     }
@@ -65,7 +95,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     if !args.json {
         print(out, &format_figures(&columns, &summary))?;
     }
-    let follow_up = match follow_up {
+    let mut follow_up = match follow_up {
         Some(follow_up) => follow_up,
         None if report.exit_code() == 0 => FollowUp::new(None),
         None => match failing.save(interrupt) {
@@ -78,15 +108,39 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
             error => FollowUp::new(Some(error)),
         },
     };
+    test.shrink_further(&sorted, &mut follow_up, out)?;
+    print(out, &test.format_entries(&sorted))?;
     follow_up.add_to_case(suite, scenario.seed);
     let follow_up = follow_up.with_first_seed(test.saved_first_seed);
     if args.json {
-        print(out, &follow_up.add_to_json(&report.json(args.check_determinism.then_some(true))))?;
+        let mut json = follow_up.add_to_json(&report.json(args.check_determinism.then_some(true)));
+        if scenario.system.is_some() {
+            json = extend_json(&json, &findings::to_json(findings::list_as_json(&sorted), &sorted.known));
+        }
+        print(out, &json)?;
     }
     let page_result = recording.filter(|_| !follow_up.has_page).map_or(Ok(()), |recording| {
         RunPage::new(scenario, &recording, &report.to_summary()).write(&args.html)
     });
     follow_up.status.and(trace_result).and(page_result).map(|()| report.exit_code())
+}
+
+/// Sorts the failures of the run. It has no verdict if a known one has ended it before the checks.
+fn sort_failures(test: &VirtualTest<'_>, summary: &Summary) -> Result<SortedRun, Failure> {
+    let run = ScenarioRun { scenario: test.loaded.scenario.clone(), summary: summary.clone() };
+    let sorter = test.sorter;
+    if summary.verdict != Verdict::Fail || sorter.to_empty_tally().entries.is_empty() {
+        return Ok(sorter.sort_drawn(run));
+    }
+    let sorted = test.interrupt.run_interruptible(move || sorter.sort_drawn(run))?;
+    let mut sorted = sorted.ok_or_else(|| test.interrupt.to_failure(NOT_JUDGED))?;
+
+    let summary = &mut sorted.first.summary;
+    if summary.verdict == Verdict::Pass && sorted.known.unjudged_runs > 0 {
+        summary.verdict = Verdict::Unknown;
+        summary.problems.push(Problem::new(ProblemKind::Undecided, NOTHING_TO_JUDGE));
+    }
+    Ok(sorted)
 }
 
 /// Returns a line for each figure in `--figures`.

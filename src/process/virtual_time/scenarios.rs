@@ -17,7 +17,9 @@ use crate::deployment::REQUESTS;
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::sized_values::{self, size_error};
 use crate::process::system::{ClientKind, System};
+use crate::process::violations::is_caused_by_node;
 use crate::process::{lock, open_file_limit};
+use crate::report::failures::put_saved_failure_first;
 use crate::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
@@ -295,6 +297,10 @@ impl ExternalProtocol {
                 error,
             });
         }
+        let summary = &mut result.summary;
+        let inconclusive = summary.problems.iter().filter(|problem| !is_caused_by_node(problem));
+        summary.programs.inconclusive_kinds = inconclusive.map(|problem| problem.kind.to_string()).collect();
+        put_saved_failure_first(scenario, summary);
         result
     }
 }

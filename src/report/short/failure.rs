@@ -14,6 +14,7 @@ use super::{SeedsReport, describe_cost, describe_subject, format_figure};
 use crate::base::figure::{Figure, Unit};
 use crate::base::hash::IndexSet;
 use crate::base::text::{capitalized, format_count, truncate_chars};
+use crate::report::failures::{locate_failures, with_first_problem};
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
 use crate::report::{Miss, Report, network, sentence, system, warnings};
 use crate::run::Summary;
@@ -98,6 +99,12 @@ pub(super) fn other_problems_row(summary: &Summary) -> Option<Row> {
     names.truncate(MAX_ITEMS);
     (!names.is_empty())
         .then(|| Row::text("also", &format!("{} (--verbose lists all problems)", join_facts(names))))
+}
+
+/// Returns a row for a failure of a system that its report is not about: the first problem of this summary.
+pub(crate) fn describe_further_failure(summary: &Summary) -> Row {
+    let sentence = describe_problem(summary, "run").unwrap_or_default();
+    Row::marked(Style::Bad, "also", &format!("{}: {sentence}", name_problem(summary)))
 }
 
 impl Report<'_> {
@@ -193,7 +200,8 @@ impl Report<'_> {
             Verdict::Fail => name_problem(self.summary) + &self.name_earlier_faults(),
             Verdict::Pass | Verdict::Unknown => String::new(),
         };
-        let heading = join_facts([count, name, describe_subject(self.scenario), seed]);
+        let known = seeds.map_or_else(String::new, |seeds| seeds.results.tally.known.describe_count());
+        let heading = join_facts([count, name, known, describe_subject(self.scenario), seed]);
         let sentence = self.describe_crashes().unwrap_or_else(|| self.describe_first_problem());
         screen.verdict_with_sentence(verdict, &remark, &heading, "");
         let indent = verdict.to_string().len() + 2;
@@ -218,8 +226,7 @@ impl Report<'_> {
         for text in self.missed_expectations() {
             screen.marked_row(Style::Bad, "expected", &text);
         }
-        let others = other_problems_row(self.summary).filter(|_| !self.has_only_consequences());
-        screen.add_rows(others.or_else(|| self.other_crash_row()));
+        screen.add_rows(self.list_other_problems());
         screen.add_rows(seeds.and_then(|seeds| seeds.other_failures_row()));
         screen.add_rows(super::hang::to_rows(self.summary, findings.run_command.as_deref()));
         screen.add_rows(warning_rows(&self.relevant_warnings()));
@@ -228,11 +235,25 @@ impl Report<'_> {
         screen.add_rows(self.damaged_files_row());
         screen.add_rows(system::to_rows(self.scenario, self.summary));
         screen.add_rows(network::failure_rows(self.scenario, &[&sentence, diagram]));
+        screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.results.tally.known.to_rows()));
         screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.stop_rows).cloned());
         screen.add_rows(findings.remarks.iter().chain(&findings.commands).cloned());
         let cost = describe_cost(terminal, findings.elapsed);
         screen.add_rows((!cost.is_empty()).then(|| Row::text("took", &cost)));
         screen.finish()
+    }
+
+    /// Returns a row for each further failure of a system, or else one that names the other problems.
+    fn list_other_problems(&self) -> Vec<Row> {
+        let further =
+            locate_failures(self.scenario, self.summary).into_iter().filter(|position| *position > 0);
+        let to_row = |position| describe_further_failure(&with_first_problem(self.summary, position));
+        let rows = Vec::from_iter(further.map(to_row));
+        if !rows.is_empty() {
+            return rows;
+        }
+        let others = other_problems_row(self.summary).filter(|_| !self.has_only_consequences());
+        Vec::from_iter(others.or_else(|| self.other_crash_row()))
     }
 
     /// Returns words such as ", after a kill of n0" for the first line, if servers or processes have failed after faults.

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use super::known::{NOTHING_TO_JUDGE, add_entry};
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
 use crate::base::sort::ColdSort as _;
@@ -28,17 +29,19 @@ pub(crate) fn format_hunt(
 ) -> String {
     let mut screen = Screen::new(terminal);
     let runs = format_count(result.tally.runs, "run");
+    let known = &result.tally.known;
+    let new = if known.runs > 0 { "new " } else { "" };
     let outcome = match result.failures.len() {
-        0 => format!("no failure in {runs}"),
-        1 => format!("1 failure in {runs}"),
-        count => format!("{count} different failures in {runs}"),
+        0 => format!("no {new}failure in {runs}"),
+        1 => format!("1 {new}failure in {runs}"),
+        count => format!("{count} different {new}failures in {runs}"),
     };
     let sentence =
         describe_obstacle(result).map(|cause| format!("This proves nothing: {cause}.")).unwrap_or_default();
     screen.verdict_with_sentence(
         result.verdict(),
         "",
-        &join_facts([&outcome, &result.subject, cost]),
+        &join_facts([&outcome, &known.describe_count(), &result.subject, cost]),
         &sentence,
     );
     for (number, finding) in (1..).zip(&result.failures) {
@@ -51,10 +54,16 @@ pub(crate) fn format_hunt(
             screen.verbatim(diagram);
         }
     }
+    for (number, finding) in (1..).zip(&result.failures) {
+        if let Some(entry) = &finding.accept {
+            add_entry(&mut screen, &format!("failure {number}"), entry);
+        }
+    }
     if let Some(divergence) = &result.not_deterministic {
         add_divergence(&mut screen, divergence);
     }
     screen.blank();
+    screen.add_rows(known.to_rows());
     screen.add_rows(list_warnings(result));
     screen.add_rows(list_rows(result));
     screen.add_rows(commands);
@@ -103,6 +112,7 @@ pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
         Obstacle::UnknownVerdicts => {
             &format!("{unknown} of {runs} runs had no verdict, and a pass allows one in a hundred")
         }
+        Obstacle::OnlyKnownFailures => NOTHING_TO_JUDGE,
         Obstacle::OnlyStressRuns => "only stress runs had a verdict, and they have no faults",
         Obstacle::NoFault => "no fault took effect",
         Obstacle::FewSuccesses => "hardly a request succeeded",
@@ -175,10 +185,23 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         ("reached", (!reached.is_empty()).then_some(reached)),
         ("never seen", (!unseen.is_empty()).then(|| unseen + caveat)),
         ("no verdict", unknown),
+        ("not compared", describe_untested_runs(result)),
         ("each run", result.settings.as_ref().map(|settings| describe_settings(settings, reach))),
     ];
     rows.extend(others.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))));
     rows
+}
+
+/// Says how many runs count for a failure that names its cause, although they only have its symptom.
+fn describe_untested_runs(result: &HuntResult) -> Option<String> {
+    let mut facts = Vec::new();
+    for (number, finding) in (1..).zip(&result.failures) {
+        if finding.untested_runs > 0 && (finding.is_minimal || finding.faults.is_empty()) {
+            facts.push(format!("{} of failure {number}", format_count(finding.untested_runs, "run")));
+        }
+    }
+    (!facts.is_empty())
+        .then(|| format!("{}; the symptom is the same, but the cause may differ", facts.join(", ")))
 }
 
 /// Returns a row for each task, of which the first has the label.

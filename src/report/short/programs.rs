@@ -32,10 +32,11 @@ impl Report<'_> {
     pub(super) fn quote_program(&self, terminal: Terminal, max_lines: usize) -> String {
         let programs = &self.summary.programs;
         let mut screen = Screen::new(terminal);
-        if !programs.quotes.is_empty() {
-            for LogQuote { heading, lines } in &programs.quotes {
+        let quotes = self.list_quotes();
+        if !quotes.is_empty() {
+            for LogQuote { heading, lines } in &quotes {
                 screen.paragraph(2, &format!("{heading}:"));
-                screen.verbatim(&quote_lines(terminal, lines, max_lines / programs.quotes.len()));
+                screen.verbatim(&quote_lines(terminal, lines, max_lines / quotes.len()));
             }
         } else if let Some(failure @ ProgramFailure { node, at, stderr, last_input, .. }) =
             programs.failures.first()
@@ -60,6 +61,15 @@ impl Report<'_> {
         screen.finish()
     }
 
+    /// Returns the quotes that explain the first problem.
+    fn list_quotes(&self) -> Vec<&LogQuote> {
+        let programs = &self.summary.programs;
+        match self.summary.problems.first() {
+            Some(problem) => programs.quotes_of(problem),
+            None => programs.quotes.iter().collect(),
+        }
+    }
+
     fn first_survived_error(&self) -> Option<&ProgramError> {
         let certain_at = self.summary.evidence().map(|evidence| evidence.certain_at);
         self.summary
@@ -71,7 +81,7 @@ impl Report<'_> {
 
     /// Returns the lines of stderr that the diagram need not repeat: those of the quoted error, and of processes that ended alike.
     pub(super) fn quoted_lines(&self) -> Vec<String> {
-        if let Some(LogQuote { lines, .. }) = self.summary.programs.quotes.first() {
+        if let Some(LogQuote { lines, .. }) = self.list_quotes().first() {
             // The other lines of a server may be older than the fault, and the diagram shows their times.
             let error = find_error(lines).map(|index| &lines[index]);
             return lines.iter().filter(|line| is_frame(line)).chain(error).cloned().collect();

@@ -3,11 +3,12 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
+use super::known::NOTHING_TO_JUDGE;
 use super::pass::Pass;
 use super::{describe_cost, describe_subject, format_figure};
 use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
-use crate::campaign::tally::SeedResults;
+use crate::campaign::tally::{CountedFailure, SeedResults};
 use crate::report::network;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::system;
@@ -88,6 +89,13 @@ pub(crate) struct SeedsReport<'a> {
 }
 
 impl SeedsReport<'_> {
+    pub(crate) fn verdict(&self) -> Verdict {
+        match self.results.tally.verdicts().verdict_of(self.requested_runs) {
+            Verdict::Pass if self.results.tally.has_only_unjudged_runs() => Verdict::Unknown,
+            verdict => verdict,
+        }
+    }
+
     /// Returns the short report for seeds of which none failed and none had an unknown verdict.
     pub(crate) fn pass_text(&self, terminal: Terminal, elapsed: Duration) -> String {
         let (stats, requested_runs) = (&self.results.stats, self.requested_runs);
@@ -97,11 +105,16 @@ impl SeedsReport<'_> {
         let heading = join_facts([
             caveat.to_owned(),
             count,
+            self.results.tally.known.describe_count(),
             describe_subject(self.scenario),
             describe_cost(terminal, elapsed),
         ]);
         let (verdict, sentence) = if stats.runs < requested_runs {
             (Verdict::Unknown, "No seed failed, but the test is not complete.".to_owned())
+        } else if self.results.tally.has_only_unjudged_runs() {
+            (Verdict::Unknown, format!("This proves nothing: {NOTHING_TO_JUDGE}."))
+        } else if self.results.tally.known.runs > 0 {
+            (Verdict::Pass, "No seed had a new failure.".to_owned())
         } else if self.results.tally.has_only_idle_faults() {
             (Verdict::Pass, "No seed failed, but that says nothing about faults.".to_owned())
         } else {
@@ -130,7 +143,13 @@ impl SeedsReport<'_> {
                 .filter_map(|(column, values)| self.figure_row(column, values)),
         );
         rows.push(Row::text("more", "add --verbose for all figures"));
-        let requested = [self.stop_rows, &system::to_rows_of_seeds(self.scenario, &stats.reached)].concat();
+        let known = &self.results.tally.known;
+        let requested = [
+            &known.to_rows(),
+            self.stop_rows,
+            &system::to_rows_of_seeds(self.scenario, known, &stats.reached),
+        ]
+        .concat();
         Pass { verdict, heading, sentence, requested, warnings, rows }.render(terminal)
     }
 
@@ -160,7 +179,11 @@ impl SeedsReport<'_> {
             1 => format!("{name} in seed {seed}"),
             _ => format!("{name} in {count} seeds (first: {seed})"),
         };
-        let others = self.results.tally.failures.values().skip(1);
+        // The other failures of the first failing seed have rows of their own, unless more seeds have them.
+        let first_seed = self.results.failing_seeds.first();
+        let is_shown =
+            |failure: &&CountedFailure| failure.runs == 1 && Some(&failure.first_seed) == first_seed;
+        let others = self.results.tally.failures.values().skip(1).filter(|failure| !is_shown(failure));
         let mut facts: Vec<_> =
             others.map(|kind| describe(&kind.title, kind.runs, kind.first_seed)).collect();
         facts.extend(

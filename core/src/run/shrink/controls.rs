@@ -95,7 +95,7 @@ impl<'a> Controls<'a> {
                 let run = || self.symptom.run(self.protocol, &fault_free);
                 // A signal ends only the runs that are in progress.
                 let summary = Some(run()).filter(|summary| !is_interrupted(summary)).unwrap_or_else(run);
-                let passes = summary.fingerprint(&fault_free).is_none();
+                let passes = self.symptom.is_absent_from(&fault_free, &summary);
                 lock(self.fault_free).insert(key_of(&fault_free), passes);
                 return passes;
             }

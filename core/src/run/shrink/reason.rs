@@ -6,7 +6,7 @@ use super::without_faults;
 use crate::base::value::Value;
 use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
-use crate::workload::Metric;
+use crate::workload::{Metric, Verdict};
 
 /// A candidate may run this many times as many events as the original run. The limit stops candidates that never end.
 const MAX_EVENTS_FACTOR: u64 = 4;
@@ -45,6 +45,13 @@ impl Symptom {
     pub(super) fn is_shown_by(&self, candidate: &Scenario, summary: &Summary) -> bool {
         summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
             && (!self.has_acknowledgements || has_acknowledged(summary))
+    }
+
+    /// Returns whether a run without faults shows that the failure needs them. Another check of a system may
+    /// fail in that run.
+    pub(super) fn is_absent_from(&self, scenario: &Scenario, summary: &Summary) -> bool {
+        let Some(fingerprint) = summary.fingerprint(scenario) else { return true };
+        scenario.system.is_some() && summary.verdict == Verdict::Fail && fingerprint != self.fingerprint
     }
 
     /// Runs a scenario with the event limit for candidates.

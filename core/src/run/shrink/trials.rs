@@ -141,7 +141,7 @@ impl<'a> Trials<'a> {
                 return None;
             }
             if shortened.is_none() && !has_faults(candidate) {
-                lock(self.fault_free).insert(key, summary.fingerprint(candidate).is_none());
+                lock(self.fault_free).insert(key, self.symptom.is_absent_from(candidate, &summary));
             }
             if candidate.faults.is_empty()
                 && let Some(activity) = &record.activity

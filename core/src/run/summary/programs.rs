@@ -1,12 +1,15 @@
 //! What went wrong with the processes of external programs in a run, as data for reports.
 
+use std::collections::BTreeMap;
+
 use super::Summary;
 use super::hang::Hang;
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
 use crate::watch::descriptions::format_seconds;
-use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Problem, Verdict};
 
 /// Maximum length of a line of stderr in a report, in characters.
 pub const MAX_STDERR_CHARS: usize = 500;
@@ -38,8 +41,12 @@ pub struct ProgramIncidents {
     pub forwarding: Option<Forwarding>,
     /// The role that gets the requests, if the system has others, too.
     pub served_role: Option<&'static str>,
-    /// A kind of problem, and what tells this run's problem from others of that kind.
-    pub(super) identity: Option<(String, String)>,
+    /// The kinds of the run's problems that only leave its verdict open, and are no failures.
+    pub inconclusive_kinds: Vec<String>,
+    /// For each kind of problem, what tells this run's problem from others of that kind.
+    identities: BTreeMap<String, String>,
+    /// For each quote of a check, by its position, the kind of that check's problem.
+    quoted_checks: BTreeMap<usize, String>,
 }
 
 /// Gossip without repairs: each node sends a new value once, to peers that it draws at random.
@@ -146,16 +153,40 @@ impl ProgramIncidents {
         }
     }
 
-    /// Adds words to the [fingerprint](Summary::fingerprint) of a run whose worst problem is of this kind.
+    /// Adds words to the [fingerprint](Summary::fingerprint) of a run whose first problem is of this kind. Only the
+    /// first words for a kind count.
     pub fn set_identity(&mut self, kind: &str, words: String) {
         if !words.is_empty() {
-            self.identity.get_or_insert((kind.to_owned(), words));
+            self.identities.entry(kind.to_owned()).or_insert(words);
         }
+    }
+
+    /// Returns the words that tell the run's problem of this kind from others of that kind.
+    pub fn identity_of(&self, kind: &str) -> Option<&str> {
+        self.identities.get(kind).map(String::as_str)
     }
 
     /// Adds a quote, unless it has no lines.
     pub fn add_quote(&mut self, heading: String, lines: Vec<String>) {
         self.quotes.extend((!lines.is_empty()).then_some(LogQuote { heading, lines }));
+    }
+
+    /// Adds a quote that explains only the problem of one check.
+    pub fn add_quote_of_check(&mut self, kind: &str, heading: String, lines: Vec<String>) {
+        if !lines.is_empty() {
+            self.quoted_checks.insert(self.quotes.len(), kind.to_owned());
+            self.quotes.push(LogQuote { heading, lines });
+        }
+    }
+
+    /// Returns the quotes that explain a problem. Those of no check explain all problems but those of checks.
+    pub fn quotes_of(&self, problem: &Problem) -> Vec<&LogQuote> {
+        let is_check = ProblemKind::of(problem) == Some(ProblemKind::Check);
+        let is_about_it = |position: &usize| match self.quoted_checks.get(position) {
+            Some(kind) => *kind == problem.kind,
+            None => !is_check,
+        };
+        (0..self.quotes.len()).filter(is_about_it).map(|position| &self.quotes[position]).collect()
     }
 
     fn excerpts(&self) -> impl Iterator<Item = String> {

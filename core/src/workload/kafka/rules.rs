@@ -42,18 +42,26 @@ pub(in crate::workload) enum LogAnomaly {
 }
 
 impl LogAnomaly {
-    /// Returns the name for people of the anomaly with this [name](LogAnomaly::name), unless other workloads have it, too.
+    /// The names for people of the anomalies that no other workload has.
+    const TITLES: [(LogAnomaly, &'static str); 7] = [
+        (LogAnomaly::InconsistentOffsets, "offset given twice"),
+        (LogAnomaly::Duplicate, "message duplicated"),
+        (LogAnomaly::LostWrite, "message lost"),
+        (LogAnomaly::Unseen, "message lost"),
+        (LogAnomaly::NonmonotonicSend, "sends out of order"),
+        (LogAnomaly::IntPollSkip, "poll skips messages"),
+        (LogAnomaly::IntNonmonotonicPoll, "poll out of order"),
+    ];
+
+    /// Returns the name for people of the anomaly with this [name](LogAnomaly::name), unless other workloads
+    /// have it, too.
     pub(in crate::workload) fn title_of(name: &str) -> Option<&'static str> {
-        let titles = [
-            (LogAnomaly::InconsistentOffsets, "offset given twice"),
-            (LogAnomaly::Duplicate, "message duplicated"),
-            (LogAnomaly::LostWrite, "message lost"),
-            (LogAnomaly::Unseen, "message lost"),
-            (LogAnomaly::NonmonotonicSend, "sends out of order"),
-            (LogAnomaly::IntPollSkip, "poll skips messages"),
-            (LogAnomaly::IntNonmonotonicPoll, "poll out of order"),
-        ];
-        titles.into_iter().find(|(kind, _)| kind.name() == name).map(|(_, title)| title)
+        LogAnomaly::TITLES.into_iter().find(|(kind, _)| kind.name() == name).map(|(_, title)| title)
+    }
+
+    /// Returns the names of the anomalies that no other workload has.
+    pub(in crate::workload) fn list_own_names() -> impl Iterator<Item = &'static str> {
+        LogAnomaly::TITLES.into_iter().map(|(kind, _)| kind.name())
     }
 
     /// Returns the name in reports. It is Maelstrom's name if Maelstrom knows the anomaly.

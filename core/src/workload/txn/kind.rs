@@ -83,6 +83,10 @@ impl Kind {
 
     /// Returns the name for people of the kind that is displayed as `name`.
     pub(in crate::workload) fn title_of(name: &str) -> Option<&'static str> {
+        Kind::list_all().find(|kind| kind.to_string() == name).map(Kind::title)
+    }
+
+    pub(in crate::workload) fn list_all() -> impl Iterator<Item = Kind> {
         let acyclic = [
             Kind::OtherSteps,
             Kind::Invented,
@@ -97,9 +101,7 @@ impl Kind {
             Kind::LostUpdate,
         ];
         let cycles = Kind::cycles(TxnOrdering::Process).chain(Kind::cycles(TxnOrdering::Realtime));
-        let mut kinds =
-            acyclic.into_iter().chain(cycles.map(|(ordering, shape)| Kind::Cycle(ordering, shape)));
-        kinds.find(|kind| kind.to_string() == name).map(Kind::title)
+        acyclic.into_iter().chain(cycles.map(|(ordering, shape)| Kind::Cycle(ordering, shape)))
     }
 
     fn title(self) -> &'static str {

@@ -295,10 +295,11 @@ impl Examiner<'_, '_> {
         let failure = &mut timed.failure;
         let run = &mut self.servers().run;
         if let Some((heading, lines)) = quote {
-            run.incidents.add_quote(heading.to_owned(), lines);
+            run.incidents.add_quote_of_check(&failure.problem.kind, heading.to_owned(), lines);
         }
         if first_sentence != failure.problem.text {
-            run.incidents.add_quote(format!("At first the check {name} said"), vec![first_sentence]);
+            let heading = format!("At first the check {name} said");
+            run.incidents.add_quote_of_check(&failure.problem.kind, heading, vec![first_sentence]);
         }
 
         // The retries have ended early if the simulation could not go on.

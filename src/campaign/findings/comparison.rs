@@ -1,0 +1,151 @@
+//! Tests whether a failing run has the same failure as a finding, and not only the same symptom.
+//!
+//! It has if its symptom goes away without the finding's faults. If the finding needs no fault, the symptom
+//! must stay without any.
+
+use std::time::Duration;
+
+use super::budget::Budget;
+use super::{Examiner, FailedRun};
+use crate::campaign::hunt_result::Finding;
+use crate::campaign::needs::Control;
+use crate::campaign::progress::{StatusLine, now};
+use crate::campaign::reach::FaultGroup;
+use crate::scenario::Scenario;
+use crate::sim::fault::Fault;
+use crate::test_mode::extend_in_tests;
+use crate::workload::Verdict;
+
+/// Number of runs that are compared with a finding even if the budget is used up, and at most.
+const MIN_COMPARISONS: u64 = 4;
+const MAX_COMPARISONS: u64 = 32;
+
+enum Comparison {
+    Same,
+    /// The run has another failure. This one shows it, perhaps with fewer faults.
+    Different(Box<FailedRun>),
+    Untested,
+}
+
+/// What a run with other faults has shown.
+pub(super) enum Repetition {
+    Fails(Box<FailedRun>),
+    IsCured,
+    /// It has no verdict, or was interrupted.
+    IsUnclear,
+}
+
+impl Examiner<'_> {
+    /// Moves the runs that have the failure of a finding from `runs` into its count. `origin` is its own run.
+    pub(super) fn absorb_runs(&self, finding: &mut Finding, origin: &FailedRun, runs: &mut Vec<FailedRun>) {
+        let status = StatusLine::new(self.progress);
+        status.show("testing which runs have the same failure");
+        let needs_faults = !finding.faults.is_empty();
+        let is_searched = finding.is_minimal || finding.continue_command.is_some();
+        if is_searched
+            && needs_faults
+            && !origin.faults.is_subset(&finding.faults)
+            && let Comparison::Different(other) = self.compare(origin, finding)
+        {
+            runs.insert(0, FailedRun { count: 1, ..*other });
+        }
+
+        let is_candidate = |run: &mut FailedRun| {
+            let is_covered = |group: &FaultGroup| group.is_covered_by(&run.faults);
+            run.cause.identity == finding.identity
+                && match (finding.is_minimal, is_searched && needs_faults) {
+                    (true, _) => finding.faults.iter().all(is_covered),
+                    (false, true) => finding.faults.iter().any(is_covered),
+                    (false, false) => true,
+                }
+        };
+        let candidates = Vec::from_iter(runs.extract_if(.., is_candidate));
+        let started_at = now();
+        let mut untested = Vec::new();
+        let mut has_same = false;
+        let mut has_different = false;
+        for (count, run) in (0..).zip(candidates) {
+            // Without a search, a finding makes no claim about its faults that could be tested.
+            let is_due = (is_searched || !needs_faults) && self.has_time(count, now() - started_at);
+            let comparison = if is_due { self.compare(&run, finding) } else { Comparison::Untested };
+            match comparison {
+                Comparison::Same => {
+                    has_same = true;
+                    finding.runs += run.count;
+                    finding.untested_runs += run.count - 1;
+                }
+                Comparison::Different(other) => {
+                    has_different = true;
+                    runs.insert(0, *other);
+                }
+                Comparison::Untested => untested.push(run),
+            }
+        }
+
+        for run in untested {
+            if needs_faults || run.faults.is_empty() || (has_same && !has_different) {
+                finding.runs += run.count;
+                finding.untested_runs += run.count;
+            } else {
+                runs.push(run);
+            }
+        }
+    }
+
+    /// Returns whether a further run may be compared with a finding, after `count` of them.
+    fn has_time(&self, count: u64, elapsed: Duration) -> bool {
+        let is_within_budget = match self.limits.budget {
+            Budget::Time(span) => elapsed < extend_in_tests(Duration::from_nanos(span.as_nanos())),
+            Budget::Runs(max_count) => count < max_count,
+        };
+        count < MIN_COMPARISONS || (count < MAX_COMPARISONS && is_within_budget)
+    }
+
+    fn compare(&self, run: &FailedRun, finding: &Finding) -> Comparison {
+        let differ = || Comparison::Different(Box::new(run.clone()));
+        if finding.faults.is_empty() {
+            if run.faults.is_empty() {
+                return Comparison::Same;
+            }
+            return match self.repeat(run, &[]) {
+                Repetition::Fails(_) => Comparison::Same,
+                Repetition::IsCured => differ(),
+                Repetition::IsUnclear => Comparison::Untested,
+            };
+        }
+
+        let Some(control) = Control::choose(&run.scenario.faults, &finding.faults, self.sorter.substitute)
+        else {
+            return differ();
+        };
+        match (self.repeat(run, control.faults()), control) {
+            (Repetition::Fails(repeated), _) => self.compare(&repeated, finding),
+            (Repetition::IsCured, Control::Without(_)) => Comparison::Same,
+            (Repetition::IsCured, Control::WithKills(_)) => differ(),
+            (Repetition::IsUnclear, _) => Comparison::Untested,
+        }
+    }
+
+    /// Repeats a run with other faults, and looks for its failure.
+    pub(super) fn repeat(&self, run: &FailedRun, faults: &[Fault]) -> Repetition {
+        if self.interrupt.is_set() {
+            return Repetition::IsUnclear;
+        }
+        let protocol = self.sorter.subject.protocol;
+        let scenario = Scenario { faults: faults.to_vec(), ..run.scenario.clone() };
+        let work = move || (protocol.run_without_digest(&scenario), scenario);
+        let Ok(Some((summary, scenario))) = self.interrupt.run_interruptible(work) else {
+            return Repetition::IsUnclear;
+        };
+
+        if summary.verdict == Verdict::Unknown {
+            Repetition::IsUnclear
+        } else if summary.fingerprint(&scenario).as_ref() == Some(&run.cause.identity)
+            && !self.sorter.may_accept(&summary)
+        {
+            Repetition::Fails(Box::new(FailedRun { count: run.count, ..FailedRun::new(scenario, &summary) }))
+        } else {
+            Repetition::IsCured
+        }
+    }
+}

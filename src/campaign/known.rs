@@ -1,0 +1,270 @@
+//! Sorts the failures of a run into those that `[[known]]` accepts, and new ones.
+//!
+//! Whether a failure needs the faults of an entry is decided by a run without them. The failures of that
+//! run are sorted in the same way, so it also finds what the known failure has hidden.
+
+use rumormill_core::internal::{FaultCoverage, ProblemKind, fault_coverage, synopsis};
+
+use super::findings::save::with_identity;
+use super::findings::shrink::ScenarioRun;
+use super::needs::{Control, CrashSubstitute};
+use super::plan::kinds;
+use super::settings::Settings;
+use super::subject::Subject;
+use super::tally::{Cause, KnownRun, KnownTally, RunOutcome};
+use crate::base::text::printable;
+use crate::deployment::KnownFailure;
+use crate::report::failures::{is_failure, split_failures, with_first_problem};
+use crate::run::{Summary, explicit};
+use crate::scenario::Scenario;
+use crate::sim::fault::Fault;
+use crate::workload::{Problem, Verdict};
+
+mod entries;
+
+pub(crate) use entries::{check_names, format_entry};
+
+/// The entries of a subject's system file, and what their controls need.
+#[derive(Clone, Copy)]
+pub(crate) struct Sorter {
+    pub(crate) subject: Subject,
+    pub(crate) substitute: CrashSubstitute,
+}
+
+/// A run whose failures have been sorted.
+pub(crate) struct SortedRun {
+    /// The first new failure, or else the run without its known failures.
+    pub(crate) first: ScenarioRun,
+    /// The other new failures. Like the first, each may be that of a control, which has fewer faults.
+    pub(crate) further: Vec<ScenarioRun>,
+    pub(crate) known: KnownTally,
+    /// Whether an entry has had a say, so that `first` may differ from the run.
+    pub(crate) is_changed: bool,
+}
+
+/// The state of sorting one run.
+struct Sorting {
+    sorter: Sorter,
+    /// The run, and then its controls.
+    runs: Vec<ScenarioRun>,
+    known: KnownTally,
+}
+
+impl Sorter {
+    pub(crate) fn new(subject: Subject, settings: &Settings) -> Sorter {
+        Sorter { subject, substitute: CrashSubstitute::among(&kinds::to_drawn(settings)) }
+    }
+
+    fn entries(self) -> &'static [KnownFailure] {
+        self.subject.system_file().map_or(&[], |file| &file.known)
+    }
+
+    /// Returns the count of known failures before any run.
+    pub(crate) fn to_empty_tally(self) -> KnownTally {
+        KnownTally::new(self.entries())
+    }
+
+    /// Returns the entries that have the name and the text of a problem, with their positions.
+    fn list_entries(self, summary: &Summary, problem: &Problem) -> Vec<(usize, &'static KnownFailure)> {
+        let Some(file) = self.subject.system_file() else { return Vec::new() };
+        if file.known.is_empty() || !is_failure(summary, problem) {
+            return Vec::new();
+        }
+        // The steps of a proof go with its first problem.
+        let first_of_kind = summary.problems.iter().find(|other| other.kind == problem.kind);
+        let problem = if synopsis(summary).has_steps { first_of_kind.unwrap_or(problem) } else { problem };
+        let entries = file.known.iter().enumerate();
+        entries.filter(|(_, entry)| entries::is_described(file, entry, summary, problem)).collect()
+    }
+
+    /// Returns whether an entry may accept the first problem of a run. This takes no further run.
+    pub(super) fn may_accept(self, summary: &Summary) -> bool {
+        let Some(problem) = summary.problems.first() else { return false };
+        self.list_entries(summary, problem).iter().any(|(_, entry)| {
+            let has_fault = |fault| entry.to_groups().iter().any(|group| group.includes(fault));
+            entry.needs.is_none()
+                || summary.faults.iter().any(has_fault)
+                || (entry.needs_no_fault() && summary.faults.is_empty())
+        })
+    }
+
+    /// Sorts the failures of a run whose scenario may draw its requests and faults.
+    pub(crate) fn sort_drawn(self, run: ScenarioRun) -> SortedRun {
+        self.sort(run, &|scenario| explicit(self.subject.protocol, scenario))
+    }
+
+    /// Sorts the failures of a run. `to_explicit` returns its scenario with all requests and faults listed.
+    pub(crate) fn sort(self, run: ScenarioRun, to_explicit: &dyn Fn(&Scenario) -> Scenario) -> SortedRun {
+        let ScenarioRun { scenario, summary } = &run;
+        if summary.problems.iter().any(|problem| !self.list_entries(summary, problem).is_empty()) {
+            let runs = vec![ScenarioRun { scenario: to_explicit(scenario), summary: run.summary }];
+            return Sorting { sorter: self, runs, known: self.to_empty_tally() }.finish();
+        }
+
+        let mut further =
+            if scenario.system.is_some() { list_failures(scenario, summary) } else { Vec::new() };
+        further.retain(|failure| failure.summary.problems != summary.problems);
+        SortedRun { further, known: self.to_empty_tally(), ..SortedRun::unchanged(run) }
+    }
+}
+
+impl Sorting {
+    fn finish(mut self) -> SortedRun {
+        let mut remainders: Vec<ScenarioRun> = Vec::new();
+        while remainders.len() < self.runs.len() {
+            remainders.push(self.remove_known(remainders.len()));
+        }
+
+        let mut failures: Vec<ScenarioRun> = Vec::new();
+        for failure in remainders.iter().flat_map(|run| list_failures(&run.scenario, &run.summary)) {
+            let identity = |run: &ScenarioRun| run.summary.fingerprint(&run.scenario);
+            if failures.iter().all(|earlier| identity(earlier) != identity(&failure)) {
+                failures.push(failure);
+            }
+        }
+
+        let mut known = self.known;
+        known.runs = u64::from(known.entries.iter().any(|entry| entry.runs > 0));
+        let has_faults =
+            |run: &ScenarioRun| fault_coverage(&run.summary, &run.scenario) == FaultCoverage::SomeTookEffect;
+        let is_judged = has_run_checks(&self.runs[0])
+            || self.runs[1..].iter().any(|control| has_run_checks(control) && has_faults(control));
+        known.unjudged_runs = if is_judged { 0 } else { known.runs };
+
+        let first = if failures.is_empty() {
+            // A control without a verdict has not shown that the failure needs its faults.
+            let doubtful = remainders.iter().position(|run| run.summary.verdict == Verdict::Unknown);
+            remainders.swap_remove(doubtful.unwrap_or(0))
+        } else {
+            failures.remove(0)
+        };
+        SortedRun { first, further: failures, known, is_changed: true }
+    }
+
+    /// Returns one of the runs without the problems that are known, or that a control has, too.
+    fn remove_known(&mut self, index: usize) -> ScenarioRun {
+        let run = self.runs[index].clone();
+        let mut summary = run.summary.clone();
+        let mut positions = 0..;
+        summary.problems.retain(|_| positions.next().is_some_and(|position| self.is_new(&run, position)));
+
+        let is_shortened = summary.problems.len() < run.summary.problems.len();
+        if is_shortened && !summary.problems.iter().any(|problem| is_failure(&summary, problem)) {
+            summary.verdict = if summary.problems.is_empty() { Verdict::Pass } else { Verdict::Unknown };
+            summary.stories.clear();
+            summary.programs.quotes.clear();
+            summary.programs.failures.clear();
+            summary.programs.errors.clear();
+        }
+        ScenarioRun { scenario: run.scenario, summary }
+    }
+
+    /// Returns whether the problem at this position stays with its run, and counts it if it is known.
+    fn is_new(&mut self, run: &ScenarioRun, position: usize) -> bool {
+        let problem = &run.summary.problems[position];
+        let entries = self.sorter.list_entries(&run.summary, problem);
+        let needs_no_control = |entry: &KnownFailure| {
+            entry.needs.is_none() || (entry.needs_no_fault() && run.scenario.faults.is_empty())
+        };
+        if let Some((index, _)) = entries.iter().find(|(_, entry)| needs_no_control(entry)) {
+            self.count(*index, run, position);
+            return false;
+        }
+        if entries.iter().any(|(_, entry)| entry.needs_no_fault()) && self.is_repeated(run, problem, &[]) {
+            return false;
+        }
+
+        let choose = |(index, entry): (usize, &KnownFailure)| {
+            Some((index, Control::choose(&run.scenario.faults, &entry.to_groups(), self.sorter.substitute)?))
+        };
+        let controls = entries.into_iter().filter_map(choose);
+        let Some((index, control)) =
+            controls.min_by_key(|(_, control)| matches!(control, Control::WithKills(_)))
+        else {
+            return true;
+        };
+        if self.is_repeated(run, problem, control.faults()) {
+            return false;
+        }
+        match control {
+            Control::WithKills(_) => true,
+            Control::Without(_) => {
+                self.count(index, run, position);
+                false
+            }
+        }
+    }
+
+    /// Returns whether the run with these faults has the problem, too. It is then sorted as one of that run.
+    fn is_repeated(&mut self, run: &ScenarioRun, problem: &Problem, faults: &[Fault]) -> bool {
+        let control = self.run_control(faults);
+        control.problems.iter().any(|other| other.kind == problem.kind)
+            && control.programs.identity_of(&problem.kind) == run.summary.programs.identity_of(&problem.kind)
+    }
+
+    /// Returns the summary of the run with these faults, which is made only once.
+    fn run_control(&mut self, faults: &[Fault]) -> &Summary {
+        let index = self.runs.iter().position(|run| run.scenario.faults == faults).unwrap_or(self.runs.len());
+        if index == self.runs.len() {
+            let scenario = Scenario { faults: faults.to_vec(), ..self.runs[0].scenario.clone() };
+            let summary = self.sorter.subject.protocol.run_without_digest(&scenario);
+            self.runs.push(ScenarioRun { scenario, summary });
+        }
+        &self.runs[index].summary
+    }
+
+    fn count(&mut self, entry_index: usize, run: &ScenarioRun, position: usize) {
+        let entry = &mut self.known.entries[entry_index];
+        entry.runs = 1;
+        entry.first.get_or_insert_with(|| KnownRun {
+            seed: run.scenario.seed,
+            message: Cause::of_failure(&run.scenario, &with_first_problem(&run.summary, position)).message,
+        });
+    }
+}
+
+impl SortedRun {
+    /// Returns a run that has one failure at most, and no known one.
+    pub(crate) fn unchanged(run: ScenarioRun) -> SortedRun {
+        SortedRun { first: run, further: Vec::new(), known: KnownTally::default(), is_changed: false }
+    }
+
+    /// Removes the known problems from another run of the first failure's scenario.
+    pub(crate) fn remove_known(&self, summary: &mut Summary) {
+        let is_new = |problem: &Problem| self.first.summary.problems.contains(problem);
+        if self.is_changed && summary.problems.iter().any(is_new) {
+            summary.problems.retain(is_new);
+        }
+    }
+
+    /// Returns the new failures.
+    pub(crate) fn failures(&self) -> impl Iterator<Item = &ScenarioRun> {
+        std::iter::once(&self.first).chain(&self.further).filter(|run| run.summary.verdict == Verdict::Fail)
+    }
+
+    /// Returns the outcome of the run, in which only new failures count.
+    pub(crate) fn to_outcome(&self) -> RunOutcome {
+        let to_cause = |run: &ScenarioRun| Cause::of_failure(&run.scenario, &run.summary);
+        RunOutcome {
+            further_causes: self.further.iter().map(to_cause).collect(),
+            known: self.known.clone(),
+            ..RunOutcome::new(&self.first.scenario, &self.first.summary)
+        }
+    }
+}
+
+/// Returns each different failure of a run, with a scenario whose reports are about that one.
+fn list_failures(scenario: &Scenario, summary: &Summary) -> Vec<ScenarioRun> {
+    let to_run = |summary| ScenarioRun { scenario: with_identity(scenario.clone(), &summary), summary };
+    split_failures(scenario, summary).into_iter().map(to_run).collect()
+}
+
+/// Returns whether a run has reached its end, and each check has passed or failed.
+fn has_run_checks(ScenarioRun { scenario, summary }: &ScenarioRun) -> bool {
+    let has_result = |name: &String| {
+        let kind = ProblemKind::Check.with_detail(&printable(name));
+        summary.programs.passed_checks.contains(&name.as_str())
+            || summary.problems.iter().any(|problem| problem.kind == kind)
+    };
+    !summary.stopped_at_failure() && scenario.system.iter().flat_map(|system| &system.checks).all(has_result)
+}

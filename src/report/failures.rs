@@ -1,0 +1,86 @@
+//! The different failures of one run of a system: each check that fails, and each other kind of problem.
+//!
+//! Reports and the shrinker are about the first problem of a summary. So a failure is represented by the
+//! summary of its run, with its own problem first.
+
+use rumormill_core::internal::ProblemKind;
+
+use crate::deployment::REQUESTS;
+use crate::run::Summary;
+use crate::scenario::Scenario;
+use crate::workload::{Problem, Verdict};
+
+/// Returns the position of the first problem of each different failure, in their order.
+///
+/// The judge of a built-in workload counts as one check, because a single bug often breaks several of its
+/// rules.
+pub(crate) fn locate_failures(scenario: &Scenario, summary: &Summary) -> Vec<usize> {
+    let is_system = scenario.system.is_some();
+    let has_judge = scenario.workload.name != REQUESTS;
+    let is_one_failure = |a: &Problem, b: &Problem| {
+        !is_system || a.kind == b.kind || (has_judge && !is_of_check(a) && !is_of_check(b))
+    };
+
+    let mut positions: Vec<usize> = Vec::new();
+    for (position, problem) in summary.problems.iter().enumerate() {
+        let is_new = positions.iter().all(|known| !is_one_failure(&summary.problems[*known], problem));
+        if is_new && is_failure(summary, problem) {
+            positions.push(position);
+        }
+    }
+    positions
+}
+
+/// Returns a summary for each different failure of a run. It is empty unless the verdict is fail.
+pub(crate) fn split_failures(scenario: &Scenario, summary: &Summary) -> Vec<Summary> {
+    let positions = locate_failures(scenario, summary);
+    if positions.is_empty() && summary.verdict == Verdict::Fail {
+        return vec![summary.clone()];
+    }
+    positions.into_iter().map(|position| with_first_problem(summary, position)).collect()
+}
+
+/// Returns a copy of the summary that begins with the problems of the kind at this position.
+pub(crate) fn with_first_problem(summary: &Summary, position: usize) -> Summary {
+    let mut copy = summary.clone();
+    if position > 0 {
+        let kind = &summary.problems[position].kind;
+        let others = Vec::from_iter(copy.problems.extract_if(.., |problem| problem.kind != *kind));
+        copy.problems.extend(others);
+    }
+    copy
+}
+
+/// Returns the summary of the failure with this identity, if the run has it.
+pub(crate) fn find_failure(scenario: &Scenario, summary: &Summary, identity: &str) -> Option<Summary> {
+    let mut kinds = Vec::new();
+    for (position, problem) in summary.problems.iter().enumerate() {
+        if is_failure(summary, problem) && !kinds.contains(&&problem.kind) {
+            let failure = with_first_problem(summary, position);
+            if failure.fingerprint(scenario).as_deref() == Some(identity) {
+                return Some(failure);
+            }
+            kinds.push(&problem.kind);
+        }
+    }
+    None
+}
+
+/// Puts the failure first for which a scenario was saved, if its run still has it.
+#[cfg(unix)]
+pub(crate) fn put_saved_failure_first(scenario: &Scenario, summary: &mut Summary) {
+    let identity = scenario.system.as_ref().and_then(|system| system.failure.as_deref());
+    if let Some(failure) = identity.and_then(|identity| find_failure(scenario, summary, identity)) {
+        *summary = failure;
+    }
+}
+
+/// Returns whether a problem fails its run, and does not merely leave the verdict open.
+pub(crate) fn is_failure(summary: &Summary, problem: &Problem) -> bool {
+    summary.verdict == Verdict::Fail
+        && summary.programs.inconclusive_kinds.iter().all(|kind| *kind != problem.kind)
+}
+
+fn is_of_check(problem: &Problem) -> bool {
+    ProblemKind::of(problem) == Some(ProblemKind::Check)
+}
