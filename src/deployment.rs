@@ -20,6 +20,7 @@ use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::Span;
 use crate::sim::fault::NemesisKind;
 
+mod advice;
 mod check;
 mod faults;
 mod file;
@@ -33,11 +34,12 @@ mod values;
 pub(crate) use check::{Check, Demand};
 pub(crate) use file::{FILE_NAME, schema};
 pub(crate) use known::KnownFailure;
-pub(crate) use load::find_written_id;
+pub(crate) use load::has_written_id;
 pub(crate) use values::{Pattern, Scalar, StopSignal};
 
 use file::SystemFile;
-use templates::{RequestTemplate, TextTemplate};
+use http::{Selector, Statuses};
+use templates::{Flow, TextTemplate};
 use values::Count;
 
 /// The name of the workload whose requests a system file has.
@@ -146,14 +148,21 @@ pub(crate) struct Clients {
     pub(crate) http: Option<u16>,
     /// How often that client repeats a request that gets no response, or the status 5xx, 408 or 429. The default is 0.
     pub(crate) retries: u32,
-    /// The headers of all its requests. Their values may have $ID and $KEY.
+    /// The headers of all its requests. Their values may have $ID, $KEY, and the names of `login` and [env].
     #[schemars(with = "BTreeMap<String, TextTemplate>")]
     pub(crate) headers: IndexMap<String, TextTemplate>,
-    /// In place of `requests`: templates such as 'POST /orders {"key": "$ID"}', of which each request draws one.
-    send: Vec<RequestTemplate>,
+    /// The requests that each client sends first, and again when its session has ended.
+    pub(crate) login: Flow,
+    /// The statuses that acknowledge a request. The default is "2xx".
+    pub(crate) ok: Option<Statuses>,
+    /// A value, such as "$.errors", whose presence in a response makes the outcome unknown.
+    pub(crate) unless: Option<Selector>,
+    /// In place of `requests`: templates such as 'POST /orders {"key": "$ID"}', of which each request draws one. A list of
+    /// templates is a flow, which one client sends in order.
+    send: Vec<Flow>,
     /// Templates of the requests that are sent after the faults, until they succeed.
     #[serde(rename = "final")]
-    pub(crate) final_requests: Vec<RequestTemplate>,
+    pub(crate) final_requests: Vec<Flow>,
     /// $KEY is a number from 1 to this one. The default is 5.
     keys: Option<u64>,
     /// The role whose nodes get the requests. It can be left out if there is only one.
@@ -175,6 +184,9 @@ pub(crate) struct Clients {
     /// The words after `--` on the command line.
     #[serde(skip)]
     pub(crate) arguments: Vec<String>,
+    /// The variables of `[env]` and `--env` that templates use, with their values.
+    #[serde(skip)]
+    pub(crate) secrets: IndexMap<String, String>,
 }
 
 /// A command that runs on one node while clients send requests.
@@ -248,6 +260,11 @@ impl Clients {
     /// Returns whether there is a client program, the user's or the built-in one.
     pub(crate) fn exist(&self) -> bool {
         self.run.is_some() || self.http.is_some()
+    }
+
+    /// Returns whether the built-in client sends values that no file may show.
+    pub(crate) fn has_secrets(&self) -> bool {
+        !self.secrets.is_empty() || !self.login.steps.is_empty()
     }
 
     /// Returns whether the file has requests of its own, from templates or from a command.

@@ -53,6 +53,9 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         note_unused(&args.overrides.given(), "a system file is no scenario");
         let file = system_file::load(&path, protocols)?;
         super::program::read_size(&file)?;
+        // This command has no --env, so a template may use any variable that could be passed on.
+        file.resolve_names(&system_file::read_variable)
+            .map_err(|error| system_file::to_failure(&file, error))?;
         let nodes = file.node_names().join(", ");
         return print(out, &format!("{} is valid. Its nodes are {nodes}.\n", printable(name))).map(|()| 0);
     }

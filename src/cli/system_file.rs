@@ -135,8 +135,7 @@ pub(super) fn apply_variables(deployment: &mut Deployment, options: &[String]) {
         let name = name.unwrap_or(option);
         deployment.env.shift_remove(name);
         if let Some(values) = deployment.vary.get_mut(name) {
-            #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
-            let value = value.map_or_else(|| std::env::var(name).unwrap_or_default(), str::to_owned);
+            let value = value.map_or_else(|| read_variable(name).unwrap_or_default(), str::to_owned);
             *values = vec![
                 values
                     .iter()
@@ -146,6 +145,24 @@ pub(super) fn apply_variables(deployment: &mut Deployment, options: &[String]) {
             ];
         }
     }
+}
+
+/// Gives the templates of the file their variables. `options` are the values of `--env`.
+pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> Result<(), Failure> {
+    let find_option = |name: &str| {
+        let option = options.iter().rfind(|option| option.split('=').next() == Some(name))?;
+        // A variable that is passed on and not set has an error of its own.
+        let value = option.split_once('=').map(|(_, value)| value.to_owned());
+        Some(value.or_else(|| read_variable(name)).unwrap_or_default())
+    };
+    deployment.clients.secrets =
+        deployment.resolve_names(&find_option).map_err(|error| to_failure(deployment, error))?;
+    Ok(())
+}
+
+#[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
+pub(super) fn read_variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
 }
 
 /// Returns whether a scenario lists its requests in place of the file's load, and says nothing about final ones. A saved scenario has roles.

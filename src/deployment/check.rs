@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::Scalar;
+use super::http::{Layout, Selector};
 use super::templates::{RequestTemplate, looks_like_request};
 
 /// A command or a request that judges the system when it has recovered.
@@ -13,6 +14,7 @@ use super::templates::{RequestTemplate, looks_like_request};
 pub(crate) struct Check {
     source: Source,
     pub(crate) demand: Demand,
+    pub(crate) layout: Layout,
     pub(crate) on: Option<String>,
     pub(crate) equal: bool,
 }
@@ -21,7 +23,7 @@ pub(crate) struct Check {
 enum Source {
     Command(String),
     /// A final request. The body of its response counts as its output.
-    Request(RequestTemplate),
+    Request(Box<RequestTemplate>),
 }
 
 /// What the output of a check must be.
@@ -34,20 +36,30 @@ pub(crate) enum Demand {
     OnceIn {
         of: Option<String>,
     },
+    /// For each key, it has the id of a write that can have been the last.
+    LatestIn {
+        of: Option<String>,
+    },
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 struct CheckKeys {
-    /// The shell command. Any exit status but 0 fails the run. With `prints`, it can also be a request such as "GET /stock".
+    /// The shell command. Any exit status but 0 fails the run. With `prints` or `equal`, it can also be a request such as "GET /stock".
     run: Option<String>,
     /// What `run` must print.
     prints: Option<Scalar>,
     /// In place of `run`: a request such as "GET /orders", or a command, that must list the id of each acknowledged write once.
     once_in: Option<String>,
-    /// The writes that `once_in` looks for, such as "POST /orders". By default, all that have an id.
+    /// In place of `run`: a request such as "GET /settings/$KEY", or a command, that must show the id of the last write to each key.
+    latest_in: Option<String>,
+    /// The writes that the check looks for, such as "POST /orders". By default, those that it lists in a run without faults.
     of: Option<String>,
+    /// Where the listing has the id of each record, such as "$.items[*].title".
+    ids: Option<Selector>,
+    /// Where a page has the link to the next one, such as "$.next". By default, in the header Link.
+    next: Option<Selector>,
     /// The role on each of whose nodes the command runs. By default it runs once, like a client.
     on: Option<String>,
     /// Whether it must print the same on all these nodes.
@@ -59,28 +71,42 @@ impl TryFrom<CheckKeys> for Check {
     type Error = String;
 
     fn try_from(keys: CheckKeys) -> Result<Check, String> {
-        let CheckKeys { run, prints, once_in, of, on, equal } = keys;
-        let (text, demand) = match (run, prints, once_in) {
-            (None, None, Some(text)) => (text, Demand::OnceIn { of }),
-            (_, _, Some(_)) => {
+        let CheckKeys { run, prints, once_in, latest_in, of, ids, next, on, equal } = keys;
+        let (text, demand) = match (run, prints, once_in, latest_in) {
+            (None, None, Some(text), None) => (text, Demand::OnceIn { of }),
+            (None, None, None, Some(text)) => (text, Demand::LatestIn { of }),
+            (_, _, Some(_), Some(_)) => {
                 return Err(
-                    "`once_in` has its own request or command; move `run` and `prints` to another check"
+                    "write either `once_in` or `latest_in`; move the other to a check of its own".to_owned()
+                );
+            }
+            (_, _, Some(_), None) | (_, _, None, Some(_)) => {
+                return Err(
+                    "`once_in` and `latest_in` have their own request or command; move `run` and `prints` to another check"
                         .to_owned(),
                 );
             }
-            (None, _, None) => {
+            (None, _, None, None) => {
                 return Err("the key `run` is missing; write a command there, or use `once_in`".to_owned());
             }
-            _ if of.is_some() => return Err("`of` belongs to `once_in`; remove it".to_owned()),
-            (Some(text), Some(expected), None) => (text, Demand::Prints(expected.to_string())),
-            (Some(text), None, None) => (text, Demand::Nothing),
+            _ if of.is_some() => {
+                return Err("`of` belongs to `once_in` and `latest_in`; remove it".to_owned());
+            }
+            (Some(text), Some(expected), None, None) => (text, Demand::Prints(expected.to_string())),
+            (Some(text), None, None, None) => (text, Demand::Nothing),
         };
-        let source = if looks_like_request(&text) && !matches!(demand, Demand::Nothing) {
-            Source::Request(text.try_into()?)
-        } else {
-            Source::Command(text)
+        let source = match demand {
+            _ if !looks_like_request(&text) => Source::Command(text),
+            // GET is also the name of a program.
+            Demand::Nothing => match text.clone().try_into() {
+                Ok(template) if equal => Source::Request(Box::new(template)),
+                Ok(_) | Err(_) => Source::Command(text),
+            },
+            Demand::Prints(_) | Demand::OnceIn { .. } | Demand::LatestIn { .. } => {
+                Source::Request(Box::new(text.try_into()?))
+            }
         };
-        Ok(Check { source, demand, on, equal })
+        Ok(Check { source, demand, layout: Layout { ids, next }, on, equal })
     }
 }
 
@@ -89,12 +115,20 @@ impl Demand {
     pub(crate) fn is_about_writes(&self) -> bool {
         match self {
             Demand::Nothing | Demand::Prints(_) => false,
-            Demand::OnceIn { .. } => true,
+            Demand::OnceIn { .. } | Demand::LatestIn { .. } => true,
         }
     }
 }
 
 impl Check {
+    /// Returns the type of the writes that it looks for, if it names one.
+    pub(crate) fn of(&self) -> Option<&str> {
+        match &self.demand {
+            Demand::OnceIn { of } | Demand::LatestIn { of } => of.as_deref(),
+            Demand::Nothing | Demand::Prints(_) => None,
+        }
+    }
+
     pub(crate) fn command(&self) -> Option<&String> {
         match &self.source {
             Source::Command(command) => Some(command),

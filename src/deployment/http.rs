@@ -1,4 +1,4 @@
-//! The requests, responses and errors of the built-in HTTP client, as scenarios and histories have them.
+//! The requests and responses of the built-in HTTP client, as scenarios and histories have them.
 //!
 //! This module knows neither templates nor connections.
 
@@ -9,6 +9,14 @@ use serde::{Deserialize, Serialize};
 use crate::base::hash::IndexMap;
 use crate::node::Rejection;
 
+mod error;
+pub(crate) mod selector;
+mod statuses;
+
+pub(crate) use error::{CLOSED, Cause, HttpError, Objection, RESET, SPEAKS_TLS, Stage};
+pub(crate) use selector::Selector;
+pub(crate) use statuses::Statuses;
+
 /// Maximum size of the body of a request or a response, in bytes.
 pub(crate) const MAX_BODY_BYTES: usize = 1 << 20;
 
@@ -18,14 +26,21 @@ pub(super) const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", 
 /// The headers that decide how messages are framed and encoded, which is up to the client.
 const RESERVED_HEADERS: [&str; 4] = ["content-length", "transfer-encoding", "accept-encoding", "upgrade"];
 
-/// Begins the text of an error for which no complete response has arrived.
-const NO_RESPONSE: &str = "no HTTP response: ";
+/// Maximum number of pages of a listing.
+pub(crate) const MAX_PAGES: usize = 1_000;
 
-/// A request for the built-in client.
+/// Maximum size of all pages of a listing together, in bytes.
+pub(crate) const MAX_LISTING_BYTES: usize = 3 << 20;
+
+/// Stands between the types of a flow's requests in the type of the flow. No path of a template has a space.
+pub(crate) const KIND_SEPARATOR: &str = ", ";
+
+/// A request for the built-in client, perhaps with the rest of its flow.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct HttpRequest {
-    /// What similar requests have in common, such as "PUT /names/$ID".
+    /// What similar requests have in common, such as "PUT /names/$ID". That of a flow names all its
+    /// templates, even after shrinking has removed some.
     #[serde(rename = "type")]
     pub(crate) kind: String,
     pub(crate) method: String,
@@ -36,6 +51,21 @@ pub(crate) struct HttpRequest {
     /// Headers that add to those of the system file, or replace them.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub(crate) headers: IndexMap<String, String>,
+    /// Whether the path, the body and the headers have names that the client fills in. A dollar sign is then `$$`.
+    #[serde(rename = "template", default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_template: bool,
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+    pub(crate) keep: IndexMap<String, Selector>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ok: Option<Statuses>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) unless: Option<Selector>,
+    /// The further requests of a flow.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) then: Vec<HttpRequest>,
+    /// `Some` if a check reads the response. It is set for each run, and is no part of a saved failure.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) listing: Option<Layout>,
     /// The value of `$ID`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) id: Option<String>,
@@ -43,12 +73,22 @@ pub(crate) struct HttpRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) key: Option<serde_json::Value>,
     /// Tells it from a request that a user's load has printed for a user's client, which may have the same fields.
-    #[serde(rename = "http", default)]
+    #[serde(rename = "http", default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_marked: bool,
 }
 
-/// A response that counts as a success.
-#[derive(Debug, Serialize, Deserialize)]
+/// Where a listing has its ids and its next page.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Layout {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ids: Option<Selector>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) next: Option<Selector>,
+}
+
+/// A response that counts as a success. That of a flow is the one to its last request.
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(tag = "type", rename = "http_ok")]
 pub(crate) struct HttpResponse {
     pub(crate) status: u16,
@@ -56,15 +96,30 @@ pub(crate) struct HttpResponse {
     /// Whether the body was longer than [`MAX_BODY_BYTES`].
     #[serde(rename = "truncated", default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_truncated: bool,
+    /// The bodies of the further pages of a listing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) pages: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) gap: Option<Gap>,
+    /// Whether an earlier attempt may have had an effect, or may still have one.
+    #[serde(rename = "repeated", default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_repeated: bool,
 }
 
-/// How the last attempt at a request has failed. An error of a history has only a code and a text, so this type defines that text.
-#[derive(Debug, PartialEq)]
-pub(crate) enum HttpError {
-    /// A response with another status than 2xx. The reason contains no ": ".
-    Status { status: u16, reason: String, body: String },
-    /// No complete response, for this cause.
-    NoResponse(String),
+/// Why a response does not show the whole listing.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Gap {
+    /// A body has this content coding, and could not be decoded.
+    Encoded(String),
+    /// There are more pages than [`MAX_PAGES`].
+    TooManyPages,
+    /// The pages are longer than [`MAX_LISTING_BYTES`], or one is longer than [`MAX_BODY_BYTES`].
+    TooLong,
+    /// The next page is one that has been read.
+    Cycle,
+    /// `next` has selected this value, which is no link.
+    NoLink(String),
 }
 
 impl HttpRequest {
@@ -83,16 +138,48 @@ impl HttpRequest {
             && self.path == other.path
             && self.body == other.body
             && self.key == other.key
+            && self.then == other.then
     }
 
-    /// Returns the id if neither the path nor the body has it.
+    /// Returns the requests of the flow.
+    pub(crate) fn steps(&self) -> impl Iterator<Item = &HttpRequest> {
+        std::iter::once(self).chain(&self.then)
+    }
+
+    /// Returns the type and the method of each request of the flow, including those that shrinking has removed.
+    pub(crate) fn list_planned_steps(&self) -> Vec<(&str, &str)> {
+        let named = self.kind.split(KIND_SEPARATOR).map(|kind| {
+            let (method, _) = kind.split_once(' ')?;
+            METHODS.contains(&method).then_some((kind, method))
+        });
+        let mut steps = Vec::from_iter(self.steps().map(|step| (&*step.kind, &*step.method)));
+        // A command or a person may have chosen any type.
+        if let Some(named) = named.collect::<Option<Vec<_>>>()
+            && named.len() >= steps.len()
+            && named.iter().zip(&steps).all(|(named, step)| named.1 == step.1)
+        {
+            steps = named;
+        }
+        steps
+    }
+
+    /// Returns the id if no path and no body has it.
     pub(crate) fn id_only_in_header(&self) -> Option<&str> {
-        self.id.as_deref().filter(|id| !self.path.contains(id) && !self.body.contains(id))
+        self.id
+            .as_deref()
+            .filter(|id| self.steps().all(|step| !step.path.contains(id) && !step.body.contains(id)))
     }
 
     /// Checks that the request can be sent.
     pub(crate) fn validate(&self) -> Result<(), String> {
-        validate_target(&self.method, &self.path)?;
+        let is_link = self.is_template && self.path.starts_with('$');
+        validate_target(&self.method, if is_link { "/" } else { &self.path })?;
+        for step in &self.then {
+            if !step.then.is_empty() {
+                return Err("a request in `then` has no `then` of its own; write one list".to_owned());
+            }
+            step.validate()?;
+        }
         if self.body.len() > MAX_BODY_BYTES {
             return Err("a body has at most 1 MiB; send a shorter one".to_owned());
         }
@@ -107,54 +194,14 @@ impl HttpRequest {
 impl fmt::Display for HttpRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let id = self.id_only_in_header().map(|id| format!(" ({id})")).unwrap_or_default();
-        f.write_str(format!("{} {}{id} {}", self.method, self.path, to_one_line(&self.body)).trim_end())
+        f.write_str(format!("{} {}{id} {}", self.method, self.path, to_one_line(&self.body)).trim_end())?;
+        self.then.iter().try_for_each(|step| write!(f, ", then {step}"))
     }
 }
 
 impl fmt::Display for HttpResponse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(format!("{} {}", self.status, to_one_line(&self.body)).trim_end())
-    }
-}
-
-impl HttpError {
-    /// Returns the error of a request, which is given as JSON, or `None` if it does not come from the built-in client.
-    pub(crate) fn of(request: &str, rejection: &Rejection) -> Option<HttpError> {
-        HttpRequest::from_json(request)?;
-        if let Some(cause) = rejection.text.strip_prefix(NO_RESPONSE) {
-            return Some(HttpError::NoResponse(cause.to_owned()));
-        }
-        let (status, rest) = rejection.text.strip_prefix("HTTP ")?.split_at_checked(3)?;
-        let (reason, body) = rest.split_once(": ").unwrap_or((rest, ""));
-        Some(HttpError::Status {
-            status: status.parse().ok()?,
-            reason: reason.trim().to_owned(),
-            body: body.to_owned(),
-        })
-    }
-
-    pub(crate) fn status(&self) -> Option<u16> {
-        match self {
-            HttpError::Status { status, .. } => Some(*status),
-            HttpError::NoResponse(_) => None,
-        }
-    }
-
-    /// Returns whether the server has declined or redirected the request. With 408 and 499 it has only stopped waiting.
-    pub(crate) fn is_refusal(&self) -> bool {
-        self.status().is_some_and(|status| (300..499).contains(&status) && status != 408)
-    }
-}
-
-impl fmt::Display for HttpError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            HttpError::NoResponse(cause) => write!(f, "{NO_RESPONSE}{cause}"),
-            HttpError::Status { status, reason, body } => {
-                f.write_str(format!("HTTP {status} {reason}").trim_end())?;
-                if body.is_empty() { Ok(()) } else { write!(f, ": {body}") }
-            }
-        }
     }
 }
 
@@ -168,6 +215,17 @@ pub(crate) fn is_refusal(request: &str, rejection: &Rejection) -> bool {
 /// Returns whether a request with this method stores something.
 pub(crate) fn is_write(method: &str) -> bool {
     matches!(method, "POST" | "PUT" | "PATCH")
+}
+
+/// Returns the type of a body for which no header names one.
+pub(crate) fn choose_content_type(body: &str) -> &'static str {
+    if body.starts_with(['{', '[', '"']) {
+        "application/json"
+    } else if body.contains('=') && !body.contains(char::is_whitespace) {
+        "application/x-www-form-urlencoded"
+    } else {
+        "text/plain; charset=utf-8"
+    }
 }
 
 /// Replaces each run of white space by one space.

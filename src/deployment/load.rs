@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use regex_lite::{NoExpand, Regex};
 use serde_json::value::RawValue;
 
-use super::http::{HttpRequest, is_write};
-use super::templates::{RequestId, RequestTemplate, Values, Variable};
+use super::http::{HttpRequest, Layout, is_write};
+use super::templates::{Flow, RequestId, RequestTemplate, Values, Variable};
 use super::{Check, Clients, Deployment};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::rng::Key;
@@ -61,25 +61,55 @@ impl Clients {
         (0..count).map(draw).collect()
     }
 
-    /// Returns the final requests of a template: one for each key if it depends on the key, and else one.
-    pub(crate) fn expand_final(&self, template: &RequestTemplate, first_index: usize) -> Vec<HttpRequest> {
-        let has_key = template.has_key() || self.has_in_headers(Variable::Key);
+    /// Returns each flow of `send` up to its first DELETE, with keys that differ as far as possible.
+    pub(crate) fn list_samples(&self, round: usize) -> Vec<HttpRequest> {
+        let mut samples = Vec::new();
+        let mut key = 0;
+        for (index, flow) in self.send.iter().enumerate() {
+            if flow.uses(Variable::Key) || self.has_in_headers(Variable::Key) {
+                key = key % self.key_count() + 1;
+            }
+            let id = RequestId::Load(round * self.send.len() + index);
+            let mut request = self.fill(flow, &Values { id, key, second_key: 1 + key % self.key_count() });
+            let first_delete = request.then.iter().position(|step| step.method == "DELETE");
+            request.then.truncate(first_delete.unwrap_or(usize::MAX));
+            if request.method != "DELETE" || !request.then.is_empty() {
+                samples.push(request);
+            }
+        }
+        samples
+    }
+
+    /// Returns the requests of `login`.
+    pub(crate) fn list_login_requests(&self) -> Vec<HttpRequest> {
+        self.login.steps.iter().map(|step| step.fill(&Values::SAMPLE)).collect()
+    }
+
+    /// Returns the final requests of a flow: one for each key if it depends on the key, and else one.
+    pub(crate) fn expand_final(&self, flow: &Flow, first_index: usize) -> Vec<HttpRequest> {
+        let has_key =
+            flow.uses(Variable::Key) || flow.uses(Variable::SecondKey) || self.has_in_headers(Variable::Key);
         let keys = 1..=if has_key { self.key_count() } else { 1 };
         let fill = |(key, index)| {
             self.fill(
-                template,
+                flow,
                 &Values { id: RequestId::Final(index), key, second_key: 1 + key % self.key_count() },
             )
         };
         keys.zip(first_index..).map(fill).collect()
     }
 
-    fn fill(&self, template: &RequestTemplate, values: &Values) -> HttpRequest {
-        let has = |variable| template.has(variable) || self.has_in_headers(variable);
+    /// Returns the final requests whose responses a check with this template reads.
+    pub(crate) fn expand_read(&self, template: &RequestTemplate, first_index: usize) -> Vec<HttpRequest> {
+        self.expand_final(&template.clone().into(), first_index)
+    }
+
+    fn fill(&self, flow: &Flow, values: &Values) -> HttpRequest {
+        let has = |variable| flow.uses(variable) || self.has_in_headers(variable);
         HttpRequest {
             id: has(Variable::Id).then(|| values.id.to_string()),
             key: has(Variable::Key).then(|| values.key.into()),
-            ..template.fill(values)
+            ..flow.fill(values)
         }
     }
 
@@ -126,12 +156,12 @@ impl Clients {
     }
 }
 
-/// Returns the id that a request stores, if it is a write of the type `of`, or of any type. The request is JSON for any client.
-pub(crate) fn find_written_id(request: &str, of: Option<&str>) -> Option<String> {
-    let fields: serde_json::Value = serde_json::from_str(request).ok()?;
-    let id = fields["id"].as_str().filter(|id| !id.is_empty())?;
-    let may_store = HttpRequest::from_json(request).is_none_or(|http| is_write(&http.method));
-    (may_store && of.is_none_or(|kind| fields["type"] == kind)).then(|| id.to_owned())
+/// Returns whether a request that a command has printed is a write with an id, of the type `of` or of any type.
+pub(crate) fn has_written_id(request: &str, of: Option<&str>) -> bool {
+    let fields: serde_json::Value = serde_json::from_str(request).unwrap_or_default();
+    fields["id"].as_str().is_some_and(|id| !id.is_empty())
+        && HttpRequest::from_json(request).is_none_or(|http| is_write(&http.method))
+        && of.is_none_or(|kind| fields["type"] == kind)
 }
 
 /// Returns a path without its query, and with a star for each segment that has a digit.
@@ -144,10 +174,36 @@ fn to_route(path: &str) -> String {
 impl Deployment {
     /// Returns the first check that reads the response to a final request, which is given as JSON.
     pub(crate) fn find_reader(&self, request: &str) -> Option<&Check> {
-        let request = HttpRequest::from_json(request)?;
+        self.list_readers(&HttpRequest::from_json(request)?).first().map(|(_, check)| *check)
+    }
+
+    /// Returns the checks that read the response to a final request, with their names.
+    pub(crate) fn list_readers(&self, request: &HttpRequest) -> Vec<(&String, &Check)> {
         let is_sent =
-            |template| self.clients.expand_final(template, 0).iter().any(|read| read.is_same_as(&request));
-        self.checks.values().find(|check| check.request().is_some_and(is_sent))
+            |template| self.clients.expand_read(template, 0).iter().any(|read| read.is_same_as(request));
+        self.checks.iter().filter(|(_, check)| check.request().is_some_and(is_sent)).collect()
+    }
+
+    /// Returns a final request as a client gets it. The built-in client is told how to read the pages for a check.
+    pub(crate) fn to_sent_form(&self, json: String) -> String {
+        let Some(mut request) = HttpRequest::from_json(&json) else { return json };
+        let readers = self.list_readers(&request);
+        if readers.is_empty() || self.clients.http.is_none() {
+            return json;
+        }
+        request.listing = Some(Layout {
+            ids: readers.iter().find_map(|(_, check)| check.layout.ids.clone()),
+            next: readers.iter().find_map(|(_, check)| check.layout.next.clone()),
+        });
+        request.to_json()
+    }
+
+    /// Returns whether only a run without faults can tell which check looks for which writes.
+    pub(crate) fn has_open_listings(&self) -> bool {
+        let listings = Vec::from_iter(self.checks.values().filter(|check| check.demand.is_about_writes()));
+        let writes = self.clients.send.iter().filter(|flow| flow.steps.iter().any(RequestTemplate::is_write));
+        let has_several_types = self.clients.requests.is_some() || writes.count() > 1;
+        has_several_types && listings.len() > 1 && listings.iter().any(|check| check.of().is_none())
     }
 
     /// Returns the requests whose responses the checks read, except for those that `finals` has. That list is JSON.
@@ -155,7 +211,7 @@ impl Deployment {
         let listed = Vec::from_iter(finals.iter().filter_map(|json| HttpRequest::from_json(json)));
         let mut missing: Vec<HttpRequest> = Vec::new();
         for template in self.checks.values().filter_map(|check| check.request()) {
-            for read in self.clients.expand_final(template, finals.len() + missing.len()) {
+            for read in self.clients.expand_read(template, finals.len() + missing.len()) {
                 if !listed.iter().chain(&missing).any(|other| other.is_same_as(&read)) {
                     missing.push(read);
                 }

@@ -2,17 +2,34 @@
 //!
 //! This module does not decide which requests a run has.
 
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 
-use super::http::{HttpRequest, METHODS, is_write, validate_target};
-use crate::base::text::truncate_chars;
+use super::http::{HttpRequest, METHODS, Selector, Statuses, is_write, validate_target};
+use crate::base::hash::IndexMap;
 
-/// Maximum length of an unknown variable in an error, in characters.
-const MAX_NAME_CHARS: usize = 40;
+mod flow;
+mod text;
+
+pub(crate) use flow::Flow;
+pub(super) use text::is_name;
+pub(crate) use text::{Syntax, TextTemplate};
+
+/// In the request of a check, the value that `next` has selected in the page before.
+pub(crate) const NEXT: &str = "NEXT";
+
+/// In the request of a check, the number of the page, from 1.
+pub(crate) const PAGE: &str = "PAGE";
+
+/// In the request of a check, the number of records in the pages before.
+pub(crate) const OFFSET: &str = "OFFSET";
 
 /// The number in the id of the first final request. No load has that many requests.
 const FIRST_FINAL_ID: usize = 50_000;
@@ -45,28 +62,49 @@ pub(super) struct Values {
     pub(super) second_key: u64,
 }
 
-/// A text that may have the variables $ID, $KEY and $KEY2.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(try_from = "String", into = "String")]
-pub(crate) struct TextTemplate {
-    pub(super) source: String,
-    parts: Vec<Part>,
-}
-
+/// A method, a path and perhaps a body, with spaces between them, and what its response must be.
 #[derive(Clone, Debug, PartialEq)]
-enum Part {
-    Text(String),
-    Variable(Variable),
+pub(crate) struct RequestTemplate {
+    pub(super) method: String,
+    pub(super) path: TextTemplate,
+    body: TextTemplate,
+    pub(super) headers: IndexMap<String, TextTemplate>,
+    pub(super) keep: IndexMap<String, Selector>,
+    pub(super) ok: Option<Statuses>,
+    pub(super) unless: Option<Selector>,
 }
 
-/// A method, a path and perhaps a body, with spaces between them.
-#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
-#[serde(try_from = "String")]
-#[schemars(with = "String", !try_from)]
-pub(crate) struct RequestTemplate {
-    method: String,
-    path: TextTemplate,
-    body: TextTemplate,
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(inline)]
+struct TemplateKeys {
+    /// The request, such as 'POST /notes {"title": "$ID"}'.
+    send: String,
+    /// Names for values of the response, which later requests can use.
+    #[serde(default)]
+    #[schemars(with = "BTreeMap<String, Selector>", !default)]
+    keep: IndexMap<String, Selector>,
+    /// The statuses that acknowledge this request, in place of `clients.ok`.
+    ok: Option<Statuses>,
+    /// A value that makes the outcome unknown, in place of `clients.unless`.
+    unless: Option<Selector>,
+    /// Headers that add to `clients.headers`, or replace them.
+    #[serde(default)]
+    #[schemars(with = "BTreeMap<String, TextTemplate>", !default)]
+    headers: IndexMap<String, TextTemplate>,
+}
+
+impl Values {
+    /// Values for a request whose variables do not matter.
+    pub(super) const SAMPLE: Values = Values { id: RequestId::Load(0), key: 1, second_key: 2 };
+
+    fn to_text(&self, variable: Variable) -> String {
+        match variable {
+            Variable::Id => self.id.to_string(),
+            Variable::Key => self.key.to_string(),
+            Variable::SecondKey => self.second_key.to_string(),
+        }
+    }
 }
 
 impl fmt::Display for RequestId {
@@ -91,86 +129,16 @@ pub(crate) fn find_generated_id(request: &str) -> Option<String> {
     HttpRequest::from_json(request)?.id.filter(|id| is_generated_id(id))
 }
 
-impl TryFrom<String> for TextTemplate {
-    type Error = String;
-
-    fn try_from(source: String) -> Result<TextTemplate, String> {
-        let mut parts = Vec::new();
-        let mut rest = source.as_str();
-        while let Some((text, after)) = rest.split_once('$') {
-            let part;
-            (part, rest) = parse_after_dollar(after)?;
-            parts.extend([Part::Text(text.to_owned()), part]);
-        }
-        parts.push(Part::Text(rest.to_owned()));
-        Ok(TextTemplate { source, parts })
-    }
-}
-
-/// Returns what a dollar sign stands for, given the text after it, and the rest of that text.
-fn parse_after_dollar(text: &str) -> Result<(Part, &str), String> {
-    let dollar = Part::Text("$".to_owned());
-    if let Some(rest) = text.strip_prefix('$') {
-        return Ok((dollar, rest));
-    }
-    let word_end = text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(text.len());
-    let in_braces = text.strip_prefix('{').and_then(|rest| rest.split_once('}'));
-    let (name, rest) = in_braces.unwrap_or(text.split_at(word_end));
-    // Words such as $set and $filter belong to query languages.
-    let looks_like_variable = text.starts_with(|c: char| c.is_ascii_uppercase() || c == '{')
-        || ["id", "key", "key2"].contains(&name);
-    match name {
-        "ID" => Ok((Part::Variable(Variable::Id), rest)),
-        "KEY" => Ok((Part::Variable(Variable::Key), rest)),
-        "KEY2" => Ok((Part::Variable(Variable::SecondKey), rest)),
-        _ if looks_like_variable => Err(format!(
-            "unknown variable ${}; a template has only $ID, $KEY and $KEY2. Write ${{ID}} before a letter, and $$ for a dollar sign",
-            truncate_chars(name, MAX_NAME_CHARS)
-        )),
-        _ => Ok((dollar, text)),
-    }
-}
-
-impl From<TextTemplate> for String {
-    fn from(template: TextTemplate) -> String {
-        template.source
-    }
-}
-
-impl TextTemplate {
-    pub(super) fn has(&self, variable: Variable) -> bool {
-        self.parts.contains(&Part::Variable(variable))
-    }
-
-    /// Returns the value of a header for a request, or `None` if the request lacks one of its variables.
-    pub(crate) fn fill_from(&self, request: &HttpRequest) -> Option<String> {
-        let to_text = |part: &Part| match part {
-            Part::Text(text) => Some(text.clone()),
-            Part::Variable(Variable::Id) => request.id.clone(),
-            Part::Variable(Variable::Key) => request.key.clone().map(|key| super::Scalar(key).to_string()),
-            Part::Variable(Variable::SecondKey) => None,
-        };
-        self.parts.iter().map(to_text).collect()
-    }
-
-    fn fill(&self, values: &Values) -> String {
-        let to_text = |part: &Part| match part {
-            Part::Text(text) => text.clone(),
-            Part::Variable(Variable::Id) => values.id.to_string(),
-            Part::Variable(Variable::Key) => values.key.to_string(),
-            Part::Variable(Variable::SecondKey) => values.second_key.to_string(),
-        };
-        self.parts.iter().map(to_text).collect()
-    }
-}
-
 impl TryFrom<String> for RequestTemplate {
     type Error = String;
 
     fn try_from(text: String) -> Result<RequestTemplate, String> {
         let (method, rest) = split_first_word(text.trim());
         let (path, body) = split_first_word(rest);
-        validate_target(method, path)?;
+        let path = TextTemplate::try_from(path.to_owned());
+        // A path may be a link that a response has had.
+        let is_link = path.as_ref().is_ok_and(|path| path.split_first_name().is_some());
+        validate_target(method, if is_link { "/" } else { rest })?;
         if body.starts_with("HTTP/1.") {
             return Err(
                 "all that follows the path is the body; remove the version, and write headers in `headers`"
@@ -184,9 +152,49 @@ impl TryFrom<String> for RequestTemplate {
         }
         Ok(RequestTemplate {
             method: method.to_owned(),
-            path: path.to_owned().try_into()?,
+            path: path?,
             body: body.to_owned().try_into()?,
+            headers: IndexMap::default(),
+            keep: IndexMap::default(),
+            ok: None,
+            unless: None,
         })
+    }
+}
+
+impl<'de> Deserialize<'de> for RequestTemplate {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<RequestTemplate, D::Error> {
+        deserializer.deserialize_any(TemplateVisitor)
+    }
+}
+
+struct TemplateVisitor;
+
+impl<'de> Visitor<'de> for TemplateVisitor {
+    type Value = RequestTemplate;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a request such as 'GET /orders', or a table with `send`")
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<RequestTemplate, E> {
+        text.to_owned().try_into().map_err(E::custom)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, table: A) -> Result<RequestTemplate, A::Error> {
+        let TemplateKeys { send, keep, ok, unless, headers } =
+            TemplateKeys::deserialize(MapAccessDeserializer::new(table))?;
+        Ok(RequestTemplate { headers, keep, ok, unless, ..self.visit_str::<A::Error>(&send)? })
+    }
+}
+
+impl JsonSchema for RequestTemplate {
+    fn schema_name() -> Cow<'static, str> {
+        "RequestTemplate".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "anyOf": [{ "type": "string" }, generator.subschema_for::<TemplateKeys>()] })
     }
 }
 
@@ -206,6 +214,17 @@ impl RequestTemplate {
         format!("{} {}", self.method, self.path.source)
     }
 
+    /// Returns the path, the body and the values of its own headers.
+    pub(super) fn texts(&self) -> impl Iterator<Item = &TextTemplate> {
+        [&self.path, &self.body].into_iter().chain(self.headers.values())
+    }
+
+    /// Returns the names of the values that only the client knows.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.texts().flat_map(TextTemplate::names)
+    }
+
+    /// Returns whether the path or the body has the variable.
     pub(super) fn has(&self, variable: Variable) -> bool {
         self.path.has(variable) || self.body.has(variable)
     }
@@ -218,21 +237,28 @@ impl RequestTemplate {
         is_write(&self.method)
     }
 
-    /// Returns the request without its fields `id` and `key`, which also depend on the headers.
     pub(super) fn fill(&self, values: &Values) -> HttpRequest {
+        let is_template = self.names().next().is_some();
+        let fill =
+            |text: &TextTemplate| if is_template { text.fill_partly(values) } else { text.fill(values) };
         HttpRequest {
             kind: self.kind(),
             method: self.method.clone(),
-            path: self.path.fill(values),
-            body: self.body.fill(values),
-            is_marked: true,
+            path: fill(&self.path),
+            body: fill(&self.body),
+            headers: self.headers.iter().map(|(name, value)| (name.clone(), fill(value))).collect(),
+            is_template,
+            keep: self.keep.clone(),
+            ok: self.ok.clone(),
+            unless: self.unless.clone(),
             ..HttpRequest::default()
         }
     }
 
     /// Checks that a body which begins like JSON is JSON.
     pub(super) fn validate_json(&self) -> Result<(), String> {
-        let body = self.body.fill(&Values { id: RequestId::Load(0), key: 1, second_key: 2 });
+        let body = TextTemplate::try_from(self.body.fill_partly(&Values::SAMPLE))?;
+        let body = body.render(&HttpRequest::default(), &|_| Some(1.into()), Syntax::Json)?;
         match serde_json::from_str::<serde::de::IgnoredAny>(&body) {
             Err(error) if body.starts_with(['{', '[']) => Err(format!(
                 "the body is not JSON ({error}); write keys, texts and \"$ID\" in double quotes. For another format, set Content-Type in `headers`"

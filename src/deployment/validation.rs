@@ -9,6 +9,7 @@ use crate::base::time::Span;
 use crate::scenario::document::ScenarioError;
 
 mod http;
+mod names;
 
 /// Maximum number of roles.
 const MAX_ROLES: usize = 20;
@@ -78,8 +79,11 @@ impl Deployment {
         for (name, check) in &self.checks {
             let path = format!("checks.{name}");
             check.on.iter().try_for_each(|role| self.require_role(role, &format!("{path}.on")))?;
-            let has_replicas =
-                check.on.is_some() && self.role(self.find_role(check.on.as_deref())).count().max > 1;
+            let compared = match &check.on {
+                Some(name) => Some(self.find_role(Some(name))),
+                None => check.request().map(|_| self.served_role()),
+            };
+            let has_replicas = compared.is_some_and(|role| self.role(role).count().max > 1);
             require(
                 !check.equal || has_replicas,
                 &format!("{path}.equal"),

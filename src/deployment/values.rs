@@ -135,20 +135,26 @@ impl TryFrom<String> for Pattern {
     type Error = String;
 
     fn try_from(text: String) -> Result<Pattern, String> {
+        if needs_line_break(&text) {
+            return Err("a pattern sees one line at a time, so a line break never matches; write $ for the end of a line".to_owned());
+        }
+        Pattern::compile(&text).map(Pattern)
+    }
+}
+
+impl Pattern {
+    pub(super) fn compile(text: &str) -> Result<Regex, String> {
         if text.contains('\u{8}') {
             return Err(
                 "in double quotes, TOML turns \\b into a backspace; write the pattern in single quotes"
                     .to_owned(),
             );
         }
-        if needs_line_break(&text) {
-            return Err("a pattern sees one line at a time, so a line break never matches; write $ for the end of a line".to_owned());
-        }
-        match Regex::new(&text) {
+        match Regex::new(text) {
             Ok(regex) if regex.is_match("") => {
                 Err("this pattern needs no text to match; write a part of the line".to_owned())
             }
-            Ok(regex) => Ok(Pattern(regex)),
+            Ok(regex) => Ok(regex),
             Err(error) => Err(format!(
                 "this is not a regular expression: {error}. For a character such as ( or [, write \\( or \\[ within single quotes"
             )),

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 use super::Body;
 use super::line::type_tag;
 use crate::base::time::Time;
-use crate::deployment::http::HttpError;
+use crate::deployment::http::{Cause, HttpError};
 use crate::workload::{Entry, Outcome, Phase, Reason};
 
 /// The file from which a check reads the history, on the disk of its host.
@@ -37,7 +37,7 @@ pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
             Reason::Rejected(error) => {
                 let mut response =
                     json!({ "type": "error", "code": error.code.number(), "text": error.text });
-                if let Some(HttpError::Status { status, body, .. }) =
+                if let Some(HttpError { cause: Cause::Response { status, body, .. }, .. }) =
                     HttpError::of(&entry.request.text, error)
                 {
                     response["status"] = status.into();

@@ -1,46 +1,47 @@
 //! The built-in HTTP client: this executable, traced like any other client. It reads one request on each line, and prints one response.
 //!
-//! It decides what is retried, and whether a request that failed can have had an effect. It knows nothing of the simulator.
+//! This module sends the requests of a flow in order, and logs in when that is needed. It knows nothing of the simulator.
 
 use std::ffi::OsString;
 use std::io::{self, Write};
-use std::net::ToSocketAddrs as _;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::guard::CURRENT_EXE;
 use super::program::Program;
-use super::read_clock;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::text::truncate_chars;
 use crate::base::time::Span;
 use crate::deployment::Deployment;
-use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_write, to_one_line, validate_header};
+use crate::deployment::http::{
+    Cause, HttpError, HttpRequest, HttpResponse, Layout, Objection, Selector, Stage, Statuses, is_write,
+};
 use crate::deployment::templates::TextTemplate;
 use crate::node::ErrorCode;
 
+mod attempts;
 mod connection;
+mod encoding;
+mod links;
+mod pages;
 mod response;
+mod session;
 
-use connection::Connection;
+use attempts::{Failure, Transport};
+use encoding::Message;
+use pages::{Pager, Turn};
 use response::Response;
+use session::Session;
 
 /// The first argument with which this executable becomes the client. Its settings follow.
 const COMMAND: &str = "http-client";
 
-/// Pause before the first retry. It doubles with each further one.
-const FIRST_BACKOFF: Duration = Duration::from_millis(100);
+/// The values that requests have kept, by name.
+type Kept = IndexMap<String, Value>;
 
-/// Maximum length of the body of an error, in characters.
-const MAX_ERROR_CHARS: usize = 4096;
-
-/// Maximum length of an error in the log, in characters.
-const MAX_LOGGED_CHARS: usize = 100;
-
-/// A client of one node. Its settings travel to its process as JSON.
+/// The settings of a client of one node. They travel to its process as JSON.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct HttpClient {
     host: String,
@@ -51,14 +52,40 @@ pub(crate) struct HttpClient {
     /// The time for all attempts at a request.
     timeout: Duration,
     headers: IndexMap<String, TextTemplate>,
-    #[serde(skip)]
-    connection: Option<Connection>,
+    login: Vec<HttpRequest>,
+    ok: Option<Statuses>,
+    unless: Option<Selector>,
+    /// The variables of the environment that templates use.
+    variables: Vec<String>,
 }
 
-/// An attempt that has not succeeded.
-struct FailedAttempt {
-    error: HttpError,
-    may_have_effect: bool,
+/// A line with which the client names values that no file may show. It is no response.
+#[derive(Serialize, Deserialize)]
+pub(super) struct SecretsLine {
+    pub(super) secrets: Vec<String>,
+}
+
+/// Why a request is sent, which decides what a success is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Load,
+    Login,
+    Listing,
+}
+
+/// A running client.
+struct Sender<'a> {
+    settings: &'a HttpClient,
+    transport: Transport<'a>,
+    session: Session<'a>,
+    out: &'a mut dyn Write,
+}
+
+/// A request that has not succeeded, perhaps because of the login before it.
+struct FailedStep {
+    failure: Failure,
+    /// The number of the request of `login` that has failed, from 1.
+    login_number: Option<usize>,
 }
 
 impl HttpClient {
@@ -72,7 +99,10 @@ impl HttpClient {
             may_be_proxy: deployment.roles.len() > 1,
             timeout: Duration::from_nanos(timeout.as_nanos()),
             headers: clients.headers.clone(),
-            connection: None,
+            login: clients.list_login_requests(),
+            ok: clients.ok.clone(),
+            unless: clients.unless.clone(),
+            variables: clients.secrets.keys().cloned().collect(),
         };
         let settings = serde_json::to_string(&client).expect("the settings are texts and numbers");
         Some(Program::supervised(CURRENT_EXE.into(), vec![COMMAND.to_owned(), settings]))
@@ -87,178 +117,232 @@ impl HttpClient {
     }
 
     /// Sends the requests on stdin, until that ends.
-    pub(crate) fn serve(mut self, out: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn serve(self, out: &mut dyn Write) -> io::Result<()> {
+        let mut sender =
+            Sender { settings: &self, transport: Transport::new(&self), session: Session::new(&self), out };
         for line in io::stdin().lines() {
-            let request = serde_json::from_str(&line?).map_err(|error| error.to_string());
-            let response = match request.and_then(|request| Ok((self.encode(&request)?, request))) {
-                Ok((bytes, request)) => self.send(&request, &bytes),
+            let request = serde_json::from_str::<HttpRequest>(&line?).map_err(|error| error.to_string());
+            let response = match request.and_then(|request| request.validate().map(|()| request)) {
+                Ok(request) => sender.answer(&request),
                 Err(text) => {
                     format_error(ErrorCode::MalformedRequest, &format!("this is no HTTP request: {text}"))
                 }
             };
-            out.write_all((response + "\n").as_bytes())?;
-            out.flush()?;
+            sender.print(response)?;
         }
         Ok(())
     }
+}
 
-    fn encode(&self, request: &HttpRequest) -> Result<Vec<u8>, String> {
-        request.validate()?;
-        let host = if self.port == 80 { self.host.clone() } else { format!("{}:{}", self.host, self.port) };
-        let mut headers = vec![("Host", host), ("Accept", "*/*".to_owned())];
-        if is_write(&request.method) || !request.body.is_empty() {
-            headers.push(("Content-Length", request.body.len().to_string()));
-        }
-        if !request.body.is_empty() {
-            headers.push(("Content-Type", choose_content_type(&request.body).to_owned()));
-        }
-        let shared = self.headers.iter().filter_map(|(name, value)| Some((name, value.fill_from(request)?)));
-        for (name, value) in shared.chain(request.headers.iter().map(|(name, value)| (name, value.clone()))) {
-            validate_header(name, &value)?;
-            headers.retain(|(other, _)| !other.eq_ignore_ascii_case(name));
-            headers.push((name, value));
-        }
+impl SecretsLine {
+    pub(super) fn parse(line: &[u8]) -> Option<SecretsLine> {
+        if line.starts_with(b"{\"secrets\":") { serde_json::from_slice(line).ok() } else { None }
+    }
+}
 
-        let lines: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-        Ok(format!(
-            "{} {} HTTP/1.1\r\n{lines}\r\n{}",
-            request.method,
-            escape_path(&request.path),
-            request.body
-        )
-        .into_bytes())
+impl Sender<'_> {
+    fn print(&mut self, line: String) -> io::Result<()> {
+        self.out.write_all((line + "\n").as_bytes())?;
+        self.out.flush()
     }
 
-    /// Makes the attempts at a request, and returns the line for its outcome.
-    fn send(&mut self, request: &HttpRequest, bytes: &[u8]) -> String {
-        let share = self.timeout / (self.retries + 1);
-        let mut backoff = FIRST_BACKOFF.min(share / 4);
-        let mut may_have_effect = false;
-        let mut attempt_count = 0;
-        loop {
-            attempt_count += 1;
-            let is_last = attempt_count > self.retries;
-            // The simulator ends the last attempt, because it gives final requests and probes more time.
-            let deadline = (!is_last).then(|| read_clock() + share - backoff);
-            let failure = match self.attempt(request, bytes, deadline) {
-                Ok(response) => return serde_json::to_string(&response).expect("a response is JSON"),
-                Err(failure) => failure,
-            };
-            may_have_effect |= failure.may_have_effect;
-
-            let text = failure.error.to_string();
-            if is_last || (failure.error.is_refusal() && failure.error.status() != Some(429)) {
-                let code = if may_have_effect { ErrorCode::Crash } else { ErrorCode::TemporarilyUnavailable };
-                return format_error(code, &text);
-            }
-            let name = request.id.as_ref().unwrap_or(&request.kind);
-            let line = format!(
-                "attempt {attempt_count} of {name} failed: {}\n",
-                truncate_chars(&to_one_line(&text), MAX_LOGGED_CHARS)
-            );
-            _ = io::stderr().write_all(line.as_bytes());
-            std::thread::sleep(backoff);
-            backoff = (2 * backoff).min(share / 4);
+    /// Returns the line for the outcome of a request or a flow.
+    fn answer(&mut self, request: &HttpRequest) -> String {
+        let result = match &request.listing {
+            Some(layout) => self.read_listing(request, layout),
+            None => self.send_flow(request),
+        };
+        match result {
+            Ok(response) => serde_json::to_string(&response).expect("a response is JSON"),
+            Err((code, error)) => format_error(code, &error.to_string()),
         }
     }
 
-    /// Sends a request once. Even on a stale connection it is not sent again, because a server may not expect it twice.
-    fn attempt(
+    /// Sends the requests of a flow, until one does not succeed.
+    fn send_flow(&mut self, flow: &HttpRequest) -> Result<HttpResponse, (ErrorCode, HttpError)> {
+        let mut kept = Kept::default();
+        let mut last = HttpResponse::default();
+        let mut has_changed_state = false;
+        for (number, step) in (1..).zip(flow.steps()) {
+            let step = HttpRequest { id: flow.id.clone(), key: flow.key.clone(), ..step.clone() };
+            let response = self.send_logged_in(&step, &mut kept, Purpose::Load).map_err(|failed| {
+                let may_have_effect = failed.failure.may_have_effect;
+                let stage = match number {
+                    1 => Stage::First,
+                    _ if may_have_effect => Stage::InDoubt(number),
+                    _ => Stage::Failed(number),
+                };
+                let code = if has_changed_state { ErrorCode::Crash } else { failed.failure.to_code() };
+                (code, failed.into_error(stage, number))
+            })?;
+            has_changed_state |= is_write(&step.method) || step.method == "DELETE";
+            last = HttpResponse { is_repeated: last.is_repeated || response.is_repeated, ..response.into() };
+        }
+        Ok(last)
+    }
+
+    /// Reads all pages of a listing.
+    fn read_listing(
         &mut self,
         request: &HttpRequest,
-        bytes: &[u8],
-        deadline: Option<Instant>,
-    ) -> Result<HttpResponse, FailedAttempt> {
-        let mut connection = (self.connect(deadline))
-            .map_err(|error| FailedAttempt { error: to_http_error(&error), may_have_effect: false })?;
-        let Response { status, reason, body, is_truncated, keeps_connection } = connection
-            .exchange(&request.method, bytes, deadline)
-            .map_err(|error| FailedAttempt { error: to_http_error(&error), may_have_effect: true })?;
-        if keeps_connection && !self.asks_to_close(request) {
-            self.connection = Some(connection);
-        }
-
-        if (200..300).contains(&status) {
-            return Ok(HttpResponse { status, body, is_truncated });
-        }
-        let error = HttpError::Status {
-            status,
-            reason,
-            body: truncate_chars(body.trim(), MAX_ERROR_CHARS).into_owned(),
-        };
-        let is_declined = error.is_refusal() && status >= 400 && !self.may_answer_duplicate(request, status);
-        Err(FailedAttempt { error, may_have_effect: !is_declined })
-    }
-
-    /// Returns the open connection, or a new one if the server has closed it.
-    fn connect(&mut self, deadline: Option<Instant>) -> io::Result<Connection> {
-        if let Some(connection) = self.connection.take().filter(Connection::is_idle) {
-            return Ok(connection);
-        }
-        let address = (self.host.as_str(), self.port).to_socket_addrs().ok().and_then(|mut all| all.next());
-        let address = address.ok_or_else(|| io::Error::other("the look-up of the host failed"))?;
-        Connection::open(address, deadline)
-    }
-
-    fn asks_to_close(&self, request: &HttpRequest) -> bool {
-        let is_close = |name: &str, value: &str| {
-            name.eq_ignore_ascii_case("connection") && value.eq_ignore_ascii_case("close")
-        };
-        request.headers.iter().any(|(name, value)| is_close(name, value))
-            || self
-                .headers
-                .iter()
-                .any(|(name, value)| is_close(name, &value.fill_from(request).unwrap_or_default()))
-    }
-
-    /// Returns whether a proxy may have repeated the request after it had its effect, and the status may refer to the repetition.
-    fn may_answer_duplicate(&self, request: &HttpRequest, status: u16) -> bool {
-        match status {
-            // With `retries`, the user has said that any request may be repeated.
-            409 | 412 => {
-                (self.may_be_proxy && self.retries > 0) || matches!(request.method.as_str(), "PUT" | "DELETE")
+        layout: &Layout,
+    ) -> Result<HttpResponse, (ErrorCode, HttpError)> {
+        let mut pager = Pager::new(request, layout);
+        loop {
+            let (request, mut values) = pager.next_request();
+            let turn = match self.send_logged_in(&request, &mut values, Purpose::Listing) {
+                Ok(page) => pager.add_page(page),
+                Err(failed) if failed.login_number.is_none() && pager.is_end(&failed.failure.cause) => {
+                    Turn::End
+                }
+                Err(failed) => {
+                    return Err((failed.failure.to_code(), failed.into_error(pager.stage(), 1)));
+                }
+            };
+            if turn == Turn::End {
+                return Ok(pager.into_response());
             }
-            404 | 410 => request.method == "DELETE",
-            _ => false,
         }
+    }
+
+    /// Sends a request with a session. If that has ended, logs in again, and repeats a request that has had no effect.
+    fn send_logged_in(
+        &mut self,
+        request: &HttpRequest,
+        kept: &mut Kept,
+        purpose: Purpose,
+    ) -> Result<Response, FailedStep> {
+        let is_new_session = self.log_in()?;
+        let mut result = self.send(request, kept, purpose);
+        if let Err(first) = &result
+            && self.session.end_after(&first.cause)
+            && !is_new_session
+            && (!first.may_have_effect || matches!(request.method.as_str(), "GET" | "HEAD"))
+        {
+            self.log_in()?;
+            result = self.send(request, kept, purpose);
+            if let Err(second) = &result {
+                self.session.end_after(&second.cause);
+            }
+        }
+        result.map_err(|failure| FailedStep { failure, login_number: None })
+    }
+
+    /// Sends the requests of `login`, unless there is a session. Returns whether it has.
+    fn log_in(&mut self) -> Result<bool, FailedStep> {
+        if !self.session.is_needed() {
+            return Ok(false);
+        }
+        self.session.reset();
+        for (number, request) in (1..).zip(&self.settings.login) {
+            let mut kept = Kept::default();
+            let result = self.send(request, &mut kept, Purpose::Login);
+            self.session.keep(kept);
+            self.print_secrets();
+            // What a login changes is no effect of the request that needs it.
+            result.map_err(|failure| FailedStep {
+                failure: Failure { may_have_effect: false, ..failure },
+                login_number: Some(number),
+            })?;
+        }
+        self.session.begin();
+        Ok(true)
+    }
+
+    /// Sends one request with its retries, judges the response, and adds its values to `kept`.
+    fn send(
+        &mut self,
+        request: &HttpRequest,
+        kept: &mut Kept,
+        purpose: Purpose,
+    ) -> Result<Response, Failure> {
+        let find_value = |name: &str| kept.get(name).cloned().or_else(|| self.session.find_value(name));
+        let message = Message::new(self.settings, request, &find_value, &self.session)
+            .map_err(|words| Failure { cause: Cause::NoResponse(words), may_have_effect: false })?;
+
+        let settings = self.settings;
+        let is_ok = |status| is_acknowledged(settings, request, purpose, status);
+        let response = self.transport.send(request, &message, &is_ok)?;
+        self.session.take_cookies(&response);
+        self.print_secrets();
+
+        let mut objection = self.find_objection(request, &response, purpose);
+        for (name, selector) in &request.keep {
+            match self.session.select(selector, &response) {
+                Some(value) => _ = kept.insert(name.clone(), value),
+                None => _ = objection.get_or_insert_with(|| Objection::NoValue(name.clone())),
+            }
+        }
+        match objection {
+            Some(objection) => Err(self.transport.to_failure(request, &response, objection)),
+            None => Ok(response),
+        }
+    }
+
+    fn find_objection(
+        &mut self,
+        request: &HttpRequest,
+        response: &Response,
+        purpose: Purpose,
+    ) -> Option<Objection> {
+        if purpose == Purpose::Login && is_write(&request.method) {
+            self.session.note_landing(response);
+        }
+        let unless = request.unless.as_ref().or(self.settings.unless.as_ref());
+        if self.session.is_redirected_to_login(response) {
+            Some(Objection::LoginPage)
+        } else if !is_acknowledged(self.settings, request, purpose, response.status) {
+            Some(Objection::Status)
+        } else if unless.is_some_and(|selector| response.select_all(selector).iter().any(is_present)) {
+            Some(Objection::Unless)
+        } else {
+            None
+        }
+    }
+
+    fn print_secrets(&mut self) {
+        let secrets = self.session.take_new_secrets();
+        if !secrets.is_empty() {
+            // If stdout is broken, the response fails, too.
+            _ = self.print(serde_json::to_string(&SecretsLine { secrets }).expect("secrets are texts"));
+        }
+    }
+}
+
+impl FailedStep {
+    /// Returns the error of the request with this number in its flow. `stage` is that request's own.
+    fn into_error(self, stage: Stage, before: usize) -> HttpError {
+        let stage = self.login_number.map_or(stage, |number| Stage::Login { number, before });
+        HttpError { stage, cause: self.failure.cause }
+    }
+}
+
+fn is_acknowledged(settings: &HttpClient, request: &HttpRequest, purpose: Purpose, status: u16) -> bool {
+    if let Some(own) = &request.ok {
+        return own.contains(status);
+    }
+    let is_success = (200..300).contains(&status);
+    let is_listed = settings.ok.as_ref().map_or(is_success, |ok| ok.contains(status));
+    match purpose {
+        // The body of a redirection is no listing.
+        Purpose::Listing => is_success,
+        Purpose::Login => is_success || (is_write(&request.method) && matches!(status, 302 | 303)),
+        Purpose::Load => is_listed || (is_success && matches!(request.method.as_str(), "GET" | "HEAD")),
+    }
+}
+
+/// Returns whether a value says something. Many servers send `"errors": []` or `"error": false` with a success.
+fn is_present(value: &Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::Bool(is_set) => *is_set,
+        Value::Number(number) => number.as_u64() != Some(0),
+        Value::String(text) => !text.is_empty(),
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(fields) => !fields.is_empty(),
     }
 }
 
 fn format_error(code: ErrorCode, text: &str) -> String {
     json!({ "type": "error", "code": code.number(), "text": text }).to_string()
-}
-
-/// The words become a part of the digest, so they must not depend on the C library.
-fn to_http_error(error: &io::Error) -> HttpError {
-    use io::ErrorKind;
-    HttpError::NoResponse(match error.kind() {
-        ErrorKind::ConnectionRefused => "connection refused".to_owned(),
-        ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => "connection reset".to_owned(),
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => "timed out".to_owned(),
-        ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
-        ErrorKind::Other => error.to_string(),
-        kind => kind.to_string(),
-    })
-}
-
-fn choose_content_type(body: &str) -> &'static str {
-    if body.starts_with(['{', '[', '"']) {
-        "application/json"
-    } else if body.contains('=') && !body.contains(char::is_whitespace) {
-        "application/x-www-form-urlencoded"
-    } else {
-        "text/plain; charset=utf-8"
-    }
-}
-
-/// Escapes the bytes that a request line must not have. Escapes that the path has already stay as they are.
-fn escape_path(path: &str) -> String {
-    let escape = |byte: u8| {
-        if byte.is_ascii_graphic() && !br##""#<>\^`{|}"##.contains(&byte) {
-            char::from(byte).to_string()
-        } else {
-            format!("%{byte:02X}")
-        }
-    };
-    path.bytes().map(escape).collect()
 }

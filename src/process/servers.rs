@@ -49,7 +49,9 @@ mod examination;
 mod exits;
 mod faults;
 mod host_shell;
+mod http_errors;
 mod identity;
+mod latest_in;
 mod log_patterns;
 mod observed;
 mod once_in;
@@ -63,6 +65,7 @@ mod scripts;
 mod stops;
 mod survivors;
 mod tasks;
+mod writes;
 
 pub(super) use boot::boot;
 pub(super) use preparation::{Preparations, Preparer};
@@ -614,6 +617,7 @@ impl Nodes for Servers {
                 && !matches!(entry.outcome, Outcome::Ok(_))
         };
         let unanswered: Vec<NodeId> = history.iter().filter(has_failed).map(|entry| entry.node).collect();
+        self.report_wrong_template(history, ended);
         self.explain_outcomes(ended, &unanswered)
     }
 }

@@ -15,17 +15,18 @@
 use std::fmt;
 use std::io;
 use std::path::Path;
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use rumormill_core::internal::{LogQuote, ProcessEnd};
 
+use self::listed_writes::ListedWrites;
 use super::erased_workload::ErasedWorkload;
 use super::external_node::ExternalNode;
 use super::inspection::Inspection;
 use super::semaphore::Semaphore;
 use super::system::System;
 use super::{Logs, Program, lock, open_file_limit};
-use crate::base::hash::IndexSet;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::Members;
 use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
@@ -37,6 +38,7 @@ pub(super) mod checks;
 mod hung_requests;
 mod inspected_run;
 mod late_reads;
+pub(super) mod listed_writes;
 mod lockstep;
 mod message_nodes;
 pub(super) mod node_clock;
@@ -47,6 +49,7 @@ mod processor;
 mod resolve;
 pub(super) mod run_state;
 mod scenarios;
+mod secrets;
 mod single_run;
 pub(super) mod stepped_process;
 mod storm;
@@ -146,6 +149,8 @@ pub struct ProgramPool {
     shortage: OnceLock<io::Error>,
     /// Hashes of the scenarios that have run with an observer.
     observed_scenarios: Mutex<IndexSet<u64>>,
+    /// What the checks list in each run without faults, by the hash of its scenario.
+    listed_writes: Mutex<IndexMap<u64, Arc<ListedWrites>>>,
     /// The command of `--exec`. A run puts it back with its results.
     inspection: Mutex<Option<Inspection>>,
 }
@@ -250,6 +255,7 @@ impl ProgramPool {
             files_per_node: open_file_limit::FILES_PER_NODE + u64::from(system.disk.is_some()),
             file_semaphore: Semaphore::default(),
             shortage: OnceLock::new(),
+            listed_writes: Mutex::default(),
             observed_scenarios: Mutex::default(),
             inspection: Mutex::default(),
             system,

@@ -7,6 +7,8 @@ mod connections;
 mod errors;
 mod faults;
 mod http;
+mod http_flows;
+mod http_listings;
 mod machines;
 mod one_client;
 mod patience;

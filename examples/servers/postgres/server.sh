@@ -8,7 +8,7 @@ fi
 for debian in /usr/lib/postgresql/*/bin; do PATH=$PATH:$debian; done
 export PGDATA="$RUMORMILL_DATA/cluster"
 if [ ! -d "$PGDATA" ]; then
-  initdb --username test --auth trust --no-locale --no-sync --wal-segsize 1
+  initdb --username test --auth trust --encoding UTF8 --no-locale --no-sync --wal-segsize 1
   echo 'host all all all trust' >> "$PGDATA/pg_hba.conf"
 else
   # A power loss during a start can leave this file empty, and then PostgreSQL refuses to start.

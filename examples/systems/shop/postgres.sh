@@ -13,7 +13,7 @@ if [ "$(id -u)" = 0 ]; then
 fi
 
 if [ "${1-}" = init ]; then
-  $as_user initdb --username shop --auth trust --no-locale --no-sync --wal-segsize 1
+  $as_user initdb --username shop --auth trust --encoding UTF8 --no-locale --no-sync --wal-segsize 1
   echo 'host all all all trust' >> "$PGDATA/pg_hba.conf"
   exec $as_user postgres --single --exit_on_error=on postgres
 fi

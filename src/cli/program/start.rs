@@ -35,6 +35,7 @@ impl ExternalProgramArgs {
             (None, None) => return Ok(None),
         };
         deployment.clients.arguments = args;
+        system_file::resolve_names(&mut deployment, &self.environment.env)?;
         system_file::apply_variables(&mut deployment, &self.environment.env);
         for (key, command) in deployment.list_commands() {
             let path = command.split_whitespace().next().filter(|first| first.contains('/'));

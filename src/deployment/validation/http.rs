@@ -1,8 +1,11 @@
 //! Checks the keys of the built-in HTTP client, its templates, and the checks that depend on them.
 
 use super::{Validation, require};
+use crate::base::hash::IndexMap;
 use crate::deployment::http::validate_header;
-use crate::deployment::templates::{RequestTemplate, Variable, looks_like_request};
+use crate::deployment::templates::{
+    Flow, NEXT, OFFSET, PAGE, RequestTemplate, TextTemplate, Variable, looks_like_request,
+};
 use crate::deployment::{Check, Demand, Deployment};
 use crate::scenario::document::ScenarioError;
 
@@ -14,6 +17,16 @@ const MAX_KEYS: u64 = 100;
 
 /// Maximum size of all headers together, in bytes. The client gets them as an argument.
 const MAX_HEADER_BYTES: usize = 32 << 10;
+
+/// Maximum number of requests in a flow.
+const MAX_STEPS: usize = 20;
+
+/// Maximum size of the requests of `login` together, in bytes. The client gets them as an argument, too.
+const MAX_LOGIN_BYTES: usize = 32 << 10;
+
+/// The error for a key that a client of the user's own would not understand.
+const NEEDS_BUILT_IN: &str =
+    "this key belongs to the built-in client; write `http = PORT` in place of `run`, or remove the key";
 
 impl Deployment {
     pub(super) fn validate_http(&self) -> Validation {
@@ -31,8 +44,8 @@ impl Deployment {
                 key,
                 "a `workload` has its own requests; remove one of the two keys",
             )?;
-            for (index, template) in templates.iter().enumerate() {
-                self.validate_template(template, &format!("{key}.{index}"))?;
+            for (index, flow) in templates.iter().enumerate() {
+                self.validate_flow(flow, &format!("{key}.{index}"))?;
             }
         }
         require(
@@ -48,9 +61,11 @@ impl Deployment {
     fn validate_http_client(&self) -> Validation {
         let clients = &self.clients;
         let Some(port) = clients.http else {
-            let text = "this key belongs to the built-in client; write `http = PORT` in place of `run`, or remove the key";
-            require(clients.retries == 0, "clients.retries", text)?;
-            return require(clients.headers.is_empty(), "clients.headers", text);
+            require(clients.retries == 0, "clients.retries", NEEDS_BUILT_IN)?;
+            require(clients.login.steps.is_empty(), "clients.login", NEEDS_BUILT_IN)?;
+            require(clients.ok.is_none(), "clients.ok", NEEDS_BUILT_IN)?;
+            require(clients.unless.is_none(), "clients.unless", NEEDS_BUILT_IN)?;
+            return require(clients.headers.is_empty(), "clients.headers", NEEDS_BUILT_IN);
         };
         require(port > 0, "clients.http", "write the port of the server, from 1 to 65535")?;
         require(clients.run.is_none(), "clients.http", "write either `http` or `run`")?;
@@ -70,23 +85,49 @@ impl Deployment {
             &format!("write a number from 0 to {MAX_RETRIES}"),
         )?;
 
-        let mut size = 0;
-        for (name, value) in &clients.headers {
-            let path = format!("clients.headers.{name}");
-            validate_header(name, &value.source).map_err(|text| ScenarioError::at(&*path, text))?;
-            require(!value.has(Variable::SecondKey), &path, "a header can have only $ID and $KEY")?;
-            size += name.len() + value.source.len();
-        }
+        validate_headers(&clients.headers, "clients.headers")?;
+        self.validate_login()
+    }
+
+    fn validate_login(&self) -> Validation {
+        let login = &self.clients.login;
+        self.validate_flow(login, "clients.login")?;
         require(
-            size <= MAX_HEADER_BYTES,
-            "clients.headers",
-            "the headers have at most 32 KiB together; remove some",
+            ![Variable::Id, Variable::Key, Variable::SecondKey]
+                .into_iter()
+                .any(|variable| login.uses(variable)),
+            "clients.login",
+            "a login serves many requests, so it has no $ID and no $KEY; write a fixed user, and let `setup` create it",
+        )?;
+        let size: usize =
+            self.clients.list_login_requests().iter().map(|request| request.to_json().len()).sum();
+        require(
+            size <= MAX_LOGIN_BYTES,
+            "clients.login",
+            "the requests have at most 32 KiB together; shorten them",
         )
     }
 
+    fn validate_flow(&self, flow: &Flow, path: &str) -> Validation {
+        require(flow.steps.len() <= MAX_STEPS, path, &format!("a flow has at most {MAX_STEPS} requests"))?;
+        require(
+            self.clients.http.is_some() || flow.steps.len() <= 1,
+            path,
+            "only the built-in client sends flows; write `http = PORT` in place of `run`, or one request",
+        )?;
+        flow.locate_steps(path).into_iter().try_for_each(|(path, step)| self.validate_template(step, &path))
+    }
+
     fn validate_template(&self, template: &RequestTemplate, path: &str) -> Validation {
-        let content_type =
-            self.clients.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+        if self.clients.http.is_none() {
+            require(template.keep.is_empty(), &format!("{path}.keep"), NEEDS_BUILT_IN)?;
+            require(template.ok.is_none(), &format!("{path}.ok"), NEEDS_BUILT_IN)?;
+            require(template.unless.is_none(), &format!("{path}.unless"), NEEDS_BUILT_IN)?;
+        }
+        validate_headers(&template.headers, &format!("{path}.headers"))?;
+
+        let mut headers = template.headers.iter().chain(&self.clients.headers);
+        let content_type = headers.find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
         if content_type.is_none_or(|(_, value)| value.source.starts_with("application/json")) {
             template.validate_json().map_err(|text| ScenarioError::at(path, text))?;
         }
@@ -101,12 +142,12 @@ impl Deployment {
         let clients = &self.clients;
         if let Some(template) = check.request() {
             require(
-                clients.http.is_some(),
+                clients.has_load(),
                 path,
-                "only the built-in client can send this request; set `clients.http`, or write a command such as curl",
+                "only a client with `send` or `requests` can send this request; write a command such as curl",
             )?;
             require(
-                check.on.is_none(),
+                check.on.as_deref().is_none_or(|role| role == self.role_name(self.served_role())),
                 path,
                 "a request goes to the role of `talk_to`; remove `on`, or write a command",
             )?;
@@ -121,40 +162,111 @@ impl Deployment {
         require(
             clients.http.is_none() || !is_bare_request,
             path,
-            "a request alone checks nothing; add `prints`, or move it to `once_in` or to `clients.final`",
+            "a request alone checks nothing; add `prints` or `equal`, or move it to `once_in` or to `clients.final`",
         )?;
-        let Demand::OnceIn { of } = &check.demand else { return Ok(()) };
+        self.validate_layout(check, path)?;
+        if check.demand.is_about_writes() { self.validate_writes(check, path) } else { Ok(()) }
+    }
+
+    fn validate_layout(&self, check: &Check, path: &str) -> Validation {
+        let names = Vec::from_iter(check.request().into_iter().flat_map(RequestTemplate::names));
+        let is_compared = check.equal && check.request().is_some();
+        if let Some(ids) = &check.layout.ids {
+            let path = format!("{path}.ids");
+            require(
+                check.demand.is_about_writes() || is_compared,
+                &path,
+                "`ids` belongs to `once_in` and `latest_in`; remove it",
+            )?;
+            require(ids.is_for_body(), &path, "ids are in the body; write a JSONPath, or regex:PATTERN")?;
+        }
+        if check.layout.next.is_some() {
+            let path = format!("{path}.next");
+            require(
+                check.request().is_some(),
+                &path,
+                "only a request has pages; let the command print all records",
+            )?;
+            require(
+                check.demand.is_about_writes() || is_compared,
+                &path,
+                "`prints` reads only the first page; remove the key",
+            )?;
+            require(self.clients.http.is_some(), &path, NEEDS_BUILT_IN)?;
+        }
+        require(
+            check.layout.next.is_some() || !names.contains(&NEXT),
+            path,
+            "$NEXT is the value that `next` selects; add that key, as in next = \"$.cursor\"",
+        )?;
+        require(
+            check.layout.ids.is_some() || !(names.contains(&PAGE) || names.contains(&OFFSET)),
+            path,
+            "with $PAGE or $OFFSET, a page without records is the last; add `ids`, as in ids = \"$.items[*].title\"",
+        )?;
+
+        let Some(template) = check.request() else { return Ok(()) };
+        let conflicts = |other: &Check| {
+            other.request() == Some(template)
+                && other.layout.next.is_some()
+                && other.layout.next != check.layout.next
+        };
+        require(
+            check.layout.next.is_none() || !self.checks.values().any(conflicts),
+            &format!("{path}.next"),
+            "another check reads the same request with another `next`; write the same in both",
+        )
+    }
+
+    /// Checks that the load has writes whose ids a check can look for.
+    fn validate_writes(&self, check: &Check, path: &str) -> Validation {
+        let clients = &self.clients;
+        let key = if matches!(check.demand, Demand::OnceIn { .. }) { "once_in" } else { "latest_in" };
         require(
             clients.has_load(),
             path,
-            "`once_in` looks for the ids of requests; add `send` or `requests` to [clients]",
+            &format!("`{key}` looks for the ids of requests; add `send` or `requests` to [clients]"),
         )?;
         if clients.send.is_empty() {
             return Ok(());
         }
 
-        let has_id = |template: &&RequestTemplate| {
-            template.is_write() && (template.has(Variable::Id) || clients.has_in_headers(Variable::Id))
+        let is_write = |flow: &&Flow| {
+            flow.steps.iter().any(RequestTemplate::is_write)
+                && (flow.uses(Variable::Id) || clients.has_in_headers(Variable::Id))
         };
-        let kinds = Vec::from_iter(clients.send.iter().filter(has_id).map(RequestTemplate::kind));
+        let writes = Vec::from_iter(clients.send.iter().filter(is_write));
         require(
-            !kinds.is_empty(),
+            !writes.is_empty(),
             path,
-            "`once_in` has no id to look for; write $ID in a POST, PUT or PATCH of `clients.send`",
+            &format!("`{key}` has no id to look for; write $ID in a POST, PUT or PATCH of `clients.send`"),
         )?;
-        let named_count =
-            clients.send.iter().filter(has_id).filter(|template| template.has(Variable::Id)).count();
-        require(
-            of.is_some() || named_count == 0 || named_count == kinds.len(),
-            path,
-            "some writes have $ID only in a header, and may not store it; name the writes of this check, as in of = \"POST /orders\"",
-        )?;
-        match of {
-            Some(kind) if !kinds.contains(kind) => {
-                let kinds = Vec::from_iter(kinds.iter().map(String::as_str));
-                Err(ScenarioError::unknown_name("write", kind, &kinds).under_key(&format!("{path}.of")))
-            }
-            Some(_) | None => Ok(()),
+        let Some(of) = check.of() else {
+            let named_count = writes.iter().filter(|flow| flow.has(Variable::Id)).count();
+            return require(
+                self.has_open_listings() || named_count == 0 || named_count == writes.len(),
+                path,
+                "some writes have $ID only in a header, and may not store it; name the writes of this check, as in of = \"POST /orders\"",
+            );
+        };
+
+        let steps = writes.iter().flat_map(|flow| &flow.steps).filter(|step| step.is_write());
+        let kinds = Vec::from_iter(steps.map(RequestTemplate::kind));
+        let kinds = Vec::from_iter(kinds.iter().map(String::as_str));
+        if kinds.contains(&of) {
+            return Ok(());
         }
+        Err(ScenarioError::unknown_name("write", of, &kinds).under_key(&format!("{path}.of")))
     }
+}
+
+fn validate_headers(headers: &IndexMap<String, TextTemplate>, path: &str) -> Validation {
+    let mut size = 0;
+    for (name, value) in headers {
+        let path = format!("{path}.{name}");
+        validate_header(name, &value.source).map_err(|text| ScenarioError::at(&*path, text))?;
+        require(!value.has(Variable::SecondKey), &path, "a header cannot have $KEY2; write $KEY")?;
+        size += name.len() + value.source.len();
+    }
+    require(size <= MAX_HEADER_BYTES, path, "the headers have at most 32 KiB together; remove some")
 }

@@ -1,26 +1,105 @@
 //! Reads one response of HTTP/1.0 or 1.1. `httparse` parses it, and this module finds the end of its body (RFC 9112, section 6.3).
 
-use std::io::{self, BufRead, ErrorKind, Read as _};
+use std::io::{self, BufRead, ErrorKind, Read};
 
-use crate::deployment::http::MAX_BODY_BYTES;
+use cookie::Cookie;
+use flate2::read::{MultiGzDecoder, ZlibDecoder};
+use percent_encoding::percent_decode_str;
+use serde_json::Value;
+
+use crate::deployment::http::selector::SelectorKind;
+use crate::deployment::http::{Gap, HttpResponse, MAX_BODY_BYTES, SPEAKS_TLS, Selector};
 use crate::process::line::shorten_line;
 
 /// Maximum size of the status line and the headers together, in bytes.
 const MAX_HEAD_BYTES: usize = 256 << 10;
 
-#[derive(Debug)]
+/// The first bytes of an alert and of a handshake of TLS.
+const TLS_RECORD_TYPES: [u8; 2] = [21, 22];
+
+#[derive(Debug, Default)]
 pub(super) struct Response {
     pub(super) status: u16,
-    /// The words after the status, and the target of a redirection.
+    /// The words after the status.
     pub(super) reason: String,
+    pub(super) headers: Vec<(String, String)>,
     pub(super) body: String,
     pub(super) is_truncated: bool,
+    /// The content coding of a body that could not be decoded.
+    pub(super) coding: Option<String>,
     /// Whether the connection can carry another request.
     pub(super) keeps_connection: bool,
+    /// The path of its request, to which links are relative.
+    pub(super) path: String,
+    /// Whether an earlier attempt at its request may have had an effect.
+    pub(super) is_repeated: bool,
+}
+
+impl Response {
+    pub(super) fn list_headers(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.headers
+            .iter()
+            .filter(move |(other, _)| other.eq_ignore_ascii_case(name))
+            .map(|(_, value)| &**value)
+    }
+
+    pub(super) fn find_header(&self, name: &str) -> Option<&str> {
+        self.list_headers(name).last()
+    }
+
+    pub(super) fn list_cookies(&self) -> impl Iterator<Item = Cookie<'_>> {
+        let lines = self.list_headers("set-cookie").filter(|line| !line.contains(char::is_control));
+        lines.filter_map(|line| Cookie::parse(line).ok())
+    }
+
+    /// Returns the values that are neither null nor empty.
+    pub(super) fn select_all(&self, selector: &Selector) -> Vec<Value> {
+        let mut values = match &selector.kind {
+            SelectorKind::Header(name) => self.list_headers(name).map(Value::from).collect(),
+            SelectorKind::Cookie(name) => {
+                let last = self.list_cookies().filter(|cookie| cookie.name() == name).last();
+                Vec::from_iter(last.map(|cookie| decode_cookie(cookie.value())))
+            }
+            SelectorKind::Regex(_)
+                if self.find_header("content-type").is_some_and(|kind| kind.contains("html")) =>
+            {
+                selector.select(&self.body).into_iter().map(decode_entities).collect()
+            }
+            SelectorKind::Json(_) | SelectorKind::Regex(_) => selector.select(&self.body),
+        };
+        values.retain(|value| value != "");
+        values
+    }
+}
+
+impl From<Response> for HttpResponse {
+    fn from(response: Response) -> HttpResponse {
+        let Response { status, body, is_truncated, coding, is_repeated, .. } = response;
+        HttpResponse {
+            status,
+            body,
+            is_truncated,
+            pages: Vec::new(),
+            gap: coding.map(Gap::Encoded),
+            is_repeated,
+        }
+    }
+}
+
+pub(super) fn decode_cookie(value: &str) -> Value {
+    percent_decode_str(value.trim_matches('"')).decode_utf8_lossy().into()
+}
+
+fn decode_entities(value: Value) -> Value {
+    let decoded = value.as_str().and_then(|text| quick_xml::escape::unescape(text).ok()).map(Value::from);
+    decoded.unwrap_or(value)
 }
 
 /// Reads the response to a request with this method. One that ends before its announced end is an error.
 pub(super) fn read_response(input: &mut dyn BufRead, method: &str) -> io::Result<Response> {
+    if input.fill_buf()?.first().is_some_and(|byte| TLS_RECORD_TYPES.contains(byte)) {
+        return Err(io::Error::other(SPEAKS_TLS));
+    }
     loop {
         let mut bytes = Vec::new();
         while bytes.trim_ascii().is_empty() {
@@ -67,7 +146,8 @@ fn read_body(
         _ if method == "HEAD" || matches!(status, 204 | 304) => {}
         _ if has("transfer-encoding", "chunked") => read_chunks(input, &mut body)?,
         Some(length) => {
-            let length = length.parse().map_err(|_| malformed("Content-Length", length.as_bytes()))?;
+            let length =
+                parse_length(&length).ok_or_else(|| malformed("Content-Length", length.as_bytes()))?;
             read_data(input, length, &mut body)?;
         }
         None => {
@@ -75,19 +155,50 @@ fn read_body(
             keeps_connection = false;
         }
     }
-    let is_truncated = body.len() > MAX_BODY_BYTES;
+    let is_incomplete = body.len() > MAX_BODY_BYTES;
+    let mut coding = find("content-encoding").map(|coding| coding.to_ascii_lowercase());
+    if let Some(decoded) = coding.as_ref().and_then(|coding| decode(coding, &body)) {
+        (body, coding) = (decoded, None);
+    }
+    let is_truncated = is_incomplete || body.len() > MAX_BODY_BYTES;
     body.truncate(MAX_BODY_BYTES);
 
-    let target = find("location").map(|target| format!(" to {target}")).unwrap_or_default();
+    let to_pair = |header: &httparse::Header<'_>| {
+        (header.name.to_owned(), String::from_utf8_lossy(header.value).into_owned())
+    };
     Ok(Response {
         status,
-        reason: format!("{}{target}", head.reason.unwrap_or_default()).replace(": ", " "),
+        reason: head.reason.unwrap_or_default().to_owned(),
+        headers: head.headers.iter().map(to_pair).collect(),
         // JSON needs six bytes for such a character, so a body of them would exceed the longest line of a client.
         body: String::from_utf8_lossy(&body)
             .replace(|c: char| c < ' ' && !c.is_ascii_whitespace(), "\u{fffd}"),
         is_truncated,
-        keeps_connection: keeps_connection && !is_truncated,
+        coding,
+        keeps_connection: keeps_connection && !is_incomplete,
+        ..Response::default()
     })
+}
+
+/// A proxy may repeat the length in a list (RFC 9110, section 8.6).
+fn parse_length(list: &str) -> Option<u64> {
+    let mut lengths = list.split(',').map(str::trim);
+    let first = lengths.next()?;
+    if lengths.all(|other| other == first) { first.parse().ok() } else { None }
+}
+
+/// Decodes a body that a server has compressed without being asked. Stops one byte beyond the limit of a body.
+fn decode(coding: &str, body: &[u8]) -> Option<Vec<u8>> {
+    let decoder: Box<dyn Read> = match coding {
+        _ if body.is_empty() => Box::new(body),
+        "identity" | "" => Box::new(body),
+        "gzip" | "x-gzip" => Box::new(MultiGzDecoder::new(body)),
+        "deflate" => Box::new(ZlibDecoder::new(body)),
+        _ => return None,
+    };
+    let mut decoded = Vec::new();
+    decoder.take(MAX_BODY_BYTES as u64 + 1).read_to_end(&mut decoded).ok()?;
+    Some(decoded)
 }
 
 fn read_chunks(input: &mut dyn BufRead, body: &mut Vec<u8>) -> io::Result<()> {

@@ -1,40 +1,39 @@
-//! The check `once_in`: a listing has each acknowledged write once, each write with an unknown outcome at most once, and no failed one.
+//! The check `once_in`: a listing has each acknowledged write once, each write with an unknown outcome at most once, and no failed
+//! or deleted one.
 //!
 //! This module sees a history and a text. It does not know where that text comes from.
 
-use super::demands::Mismatch;
+use super::demands::{Mismatch, Objection};
+use super::writes::{Effect, Fate, Write, list_effects};
 use crate::base::hash::IndexMap;
-use crate::deployment::find_written_id;
+use crate::deployment::Check;
 use crate::deployment::http::HttpRequest;
 use crate::process::Body;
-use crate::process::line::{shorten, type_tag};
+use crate::process::line::shorten;
 use crate::process::virtual_time::checks::Outlook;
-use crate::workload::{Entry, Outcome, Phase};
+use crate::workload::Entry;
 
-mod records;
+pub(super) mod places;
+pub(super) mod records;
 
-use records::IdFinder;
+use places::Places;
+use records::{Counts, IdFinder};
 
 /// Number of ids that must all be wrong in the same way before the listing is suspected, and not the system.
 const MIN_IDS_FOR_ADVICE: usize = 5;
 
-/// The writes of a history, by id. A load may send one id several times.
-pub(super) struct Writes(IndexMap<String, Write>);
-
-struct Write {
-    kind: String,
-    /// The position in the history of the request that has got furthest.
-    position: usize,
-    effect: Effect,
-    /// Whether the simulator may have repeated it, which a server need not recognise.
-    is_final: bool,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Effect {
-    Impossible,
-    Possible,
-    Certain,
+/// A listing, and the writes that it is compared with.
+pub(super) struct Comparison<'a> {
+    pub(super) check: &'a Check,
+    pub(super) history: &'a [Entry<Body, Body>],
+    pub(super) writes: &'a [Write],
+    /// The pages of the listing.
+    pub(super) outputs: &'a [&'a str],
+    /// Its name in a sentence.
+    pub(super) listing: &'a str,
+    pub(super) has_faults: bool,
+    /// Whether it is a response of which no second page has been read.
+    pub(super) may_have_more_pages: bool,
 }
 
 /// What is wrong with the records of an id.
@@ -43,85 +42,139 @@ enum Flaw {
     Lost,
     Repeated,
     Unexpected,
+    Returned,
 }
 
-impl Writes {
-    /// Lists the writes of the type `of`, or of all types. `is_due` says whether an acknowledged one came early enough for the listing.
-    pub(super) fn new(
-        history: &[Entry<Body, Body>],
-        of: Option<&str>,
-        is_due: &dyn Fn(&Entry<Body, Body>) -> bool,
-    ) -> Writes {
-        let mut writes: IndexMap<String, Write> = IndexMap::default();
-        let mut deleted = Vec::new();
-        for (position, entry) in history.iter().enumerate() {
-            let json = &entry.request.text;
-            let effect = match entry.outcome {
-                Outcome::Ok(_) if is_due(entry) => Effect::Certain,
-                Outcome::Fail(_) if entry.phase == Phase::Storm => Effect::Impossible,
-                Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => Effect::Possible,
-            };
-            if effect != Effect::Impossible
-                && let Some(request) = HttpRequest::from_json(json)
-                && request.method == "DELETE"
-            {
-                deleted.extend(request.id);
-            }
-            if let Some(id) = find_written_id(json, of)
-                && writes.get(&id).is_none_or(|earlier| earlier.effect < effect)
-            {
-                let kind = type_tag(json);
-                writes.insert(id, Write { kind, position, effect, is_final: entry.phase == Phase::Final });
-            }
-        }
-        for id in deleted {
-            writes.entry(id).and_modify(|write| write.effect = write.effect.min(Effect::Possible));
-        }
-        Writes(writes)
-    }
+impl Comparison<'_> {
+    /// Describes the first write that has a wrong number of records.
+    pub(super) fn find_objection(&self) -> Option<Objection> {
+        let writes = self.merge_writes();
+        let finder = IdFinder::new(writes.keys().copied().collect());
+        let counts = finder.count_listed(self.outputs, self.check.layout.ids.as_ref());
+        let (write, flaw) = writes.values().find_map(|write| Some((write, find_flaw(write, &counts)?)))?;
 
-    /// Returns the position of each write in the history.
-    pub(super) fn positions(&self) -> impl Iterator<Item = usize> {
-        self.0.values().map(|write| write.position)
-    }
-
-    /// Describes the first write that has a wrong number of records in `outputs`. `listing` is their name in a sentence.
-    pub(super) fn find_mismatch(&self, outputs: &[String], listing: &str) -> Option<Mismatch> {
-        let counts = IdFinder::new(self.0.keys().map(String::as_str).collect()).count_records(outputs);
-        let count_of = |id: &str| counts.get(id).copied().unwrap_or_default();
-        let find_flaw = |id: &str, write: &Write| match (count_of(id), write.effect) {
-            (0, Effect::Certain) => Some(Flaw::Lost),
-            (1.., Effect::Impossible) => Some(Flaw::Unexpected),
-            (2.., _) if !write.is_final => Some(Flaw::Repeated),
-            _ => None,
-        };
-        let (id, flaw) = self.0.iter().find_map(|(id, write)| Some((id, find_flaw(id, write)?)))?;
-        let write = &self.0[id];
-
-        let name = shorten(id);
+        let (name, listing) = (shorten(&write.id), self.listing);
         let (identity, mut text) = match flaw {
             Flaw::Lost => ("write is lost", format!("{name} was acknowledged, but is not in {listing}")),
-            Flaw::Repeated => ("write is repeated", format!("{name} is {} times in {listing}", count_of(id))),
+            Flaw::Repeated => {
+                ("write is repeated", format!("{name} is {} times in {listing}", counts[&*write.id]))
+            }
             Flaw::Unexpected => {
                 ("failed write is stored", format!("{name} was refused, but is in {listing}"))
             }
+            Flaw::Returned => ("deleted write is back", format!("{name} was deleted, but is in {listing}")),
         };
-        let has_flaw = |(id, other): &(&String, &Write)| find_flaw(id, other) == Some(flaw);
-        let other_count = self.0.iter().filter(has_flaw).count() - 1;
-        let peers = Vec::from_iter(self.0.iter().filter(|(_, other)| {
-            other.kind == write.kind && other.effect == Effect::Certain && !other.is_final
-        }));
-        if peers.len() >= MIN_IDS_FOR_ADVICE && peers.iter().all(has_flaw) {
-            text += &format!(". The same holds for every acknowledged `{}`", shorten(&write.kind));
-            if flaw == Flaw::Repeated {
-                text += "; if that is intended, use a listing with one line for each record";
-            } else if !counts.is_empty() {
-                text += "; if that is intended, name the writes of this listing with `of`";
-            }
-        } else if other_count > 0 {
-            text += &format!(". The same holds for {other_count} more");
+        let outlook = match flaw {
+            Flaw::Lost | Flaw::Returned => Outlook::Lagging,
+            Flaw::Repeated | Flaw::Unexpected => Outlook::Final,
+        };
+        let has_flaw = |other: &&Write| find_flaw(other, &counts) == Some(flaw);
+        let flawed = Vec::from_iter(writes.values().filter(has_flaw));
+        let peer_fate = if flaw == Flaw::Returned { Fate::Deleted } else { Fate::Stored };
+        let peers = Vec::from_iter(
+            writes
+                .values()
+                .filter(|other| other.kind == write.kind && other.fate == peer_fate && !other.is_final),
+        );
+        let is_universal = peers.len() >= MIN_IDS_FOR_ADVICE && peers.iter().all(has_flaw);
+        if is_universal {
+            let word = if flaw == Flaw::Returned { "deleted" } else { "acknowledged" };
+            text += &format!(". The same holds for every {word} `{}`", shorten(&write.kind));
+        } else if flawed.len() > 1 {
+            text += &format!(". The same holds for {} more", flawed.len() - 1);
         }
-        let outlook = if flaw == Flaw::Lost { Outlook::Lagging } else { Outlook::Final };
-        Some(Mismatch { text, identity, cited: vec![write.position], outlook })
+
+        if flaw == Flaw::Repeated && self.check.layout.ids.is_none() && (is_universal || !self.has_faults) {
+            let places = Places::find(&write.id, self.outputs);
+            let advice = format!("name the place of each record's id, as in ids = '{}'", places.suggest());
+            if !places.has_twins() {
+                return Some(Objection::Unclear {
+                    text,
+                    advice: format!("if one record repeats its id, {advice}"),
+                    outlook: Outlook::Final,
+                });
+            }
+            text += &format!(". If these are one record, {advice}");
+        }
+        if flaw == Flaw::Lost {
+            let listed = Vec::from_iter(writes.values().filter(|other| counts.contains_key(&*other.id)));
+            if !self.has_faults && self.is_first_page(&listed, &flawed) {
+                text += &format!(". It has only {} records from one end of the run", listed.len());
+                return Some(Objection::Unclear { text, advice: self.advise_on_pages(), outlook });
+            }
+            text += &self.explain_loss(write, &listed, &peers);
+        }
+        Some(Objection::Mismatch(Mismatch { text, identity, cited: vec![write.position], outlook }))
+    }
+
+    /// Returns one write for each id. A command's load may send an id several times, and delete it with another request.
+    fn merge_writes(&self) -> IndexMap<&str, Write> {
+        let mut merged: IndexMap<&str, Write> = IndexMap::default();
+        for write in self.writes {
+            if merged.get(&*write.id).is_none_or(|earlier| earlier.fate < write.fate) {
+                merged.insert(&write.id, write.clone());
+            }
+        }
+        for entry in self.history {
+            if let Some(request) = HttpRequest::from_json(&entry.request.text)
+                && request.method == "DELETE"
+                && request.then.is_empty()
+                && list_effects(entry, 1) != [Effect::Impossible]
+                && let Some(write) = request.id.and_then(|id| merged.get_mut(&*id))
+            {
+                write.fate = write.fate.min(Fate::Unknown);
+            }
+        }
+        merged
+    }
+
+    /// Returns whether all lost writes came after the listed ones, or all before them.
+    fn is_first_page(&self, listed: &[&Write], lost: &[&Write]) -> bool {
+        let has_one_before = |some: &[&Write], others: &[&Write]| {
+            let first_end = some.iter().map(|write| self.history[write.position].completed).min();
+            first_end < others.iter().map(|write| self.history[write.position].invoked).max()
+        };
+        let is_of_listed_type = |write: &&Write| listed.iter().any(|other| other.kind == write.kind);
+        self.may_have_more_pages
+            && listed.len() >= MIN_IDS_FOR_ADVICE
+            && lost.iter().all(is_of_listed_type)
+            && lost.iter().any(|write| !write.is_final)
+            && !(has_one_before(listed, lost) && has_one_before(lost, listed))
+    }
+
+    fn advise_on_pages(&self) -> String {
+        match &self.check.layout.next {
+            Some(next) => format!("if the listing has more pages, correct `next`: `{next}` selects nothing in the first one"),
+            None => "if the listing has more pages, say where the link to the next one is, as in next = \"$.next\", or write $PAGE in the request".to_owned(),
+        }
+    }
+
+    /// Returns a sentence on how a right server could have lost this write, after a full stop, or "".
+    fn explain_loss(&self, write: &Write, listed: &[&Write], peers: &[&Write]) -> String {
+        let is_kind_listed = listed.iter().any(|other| other.kind == write.kind);
+        let is_overwritten = |other: &&Write| other.kind == write.kind && other.key == write.key;
+        let is_update =
+            write.key.is_some() && ["PUT ", "PATCH "].iter().any(|start| write.kind.starts_with(start));
+        if !is_kind_listed && !listed.is_empty() && peers.len() >= MIN_IDS_FOR_ADVICE {
+            "; if that is intended, name the writes of this listing with `of`".to_owned()
+        } else if self.has_faults {
+            String::new()
+        } else if is_update && listed.iter().any(is_overwritten) {
+            ". If a write replaces the value of its key, use `latest_in`".to_owned()
+        } else if self.may_have_more_pages && listed.len() >= MIN_IDS_FOR_ADVICE {
+            format!(". It has {} records; {}", listed.len(), self.advise_on_pages())
+        } else {
+            String::new()
+        }
+    }
+}
+
+fn find_flaw(write: &Write, counts: &Counts<'_>) -> Option<Flaw> {
+    match (counts.get(&*write.id).copied().unwrap_or_default(), write.fate) {
+        (0, Fate::Stored) => Some(Flaw::Lost),
+        (1.., Fate::Refused) => Some(Flaw::Unexpected),
+        (1.., Fate::Deleted) => Some(Flaw::Returned),
+        (2.., _) if !write.is_final => Some(Flaw::Repeated),
+        _ => None,
     }
 }

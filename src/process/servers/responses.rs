@@ -5,15 +5,16 @@ use rumormill_core::internal::{LineKind, ProcessEnd, describes_state};
 use super::client_processes::ClientProcess;
 use super::clients::Client;
 use super::demands::accept_unknown_key;
+use super::http_errors::describe_http_error;
 use super::scripts::advise_on_shell_status;
 use super::tasks::without_byte_order_mark;
 use super::{Servers, write_to_log};
 use crate::base::rounded::format_time;
-use crate::deployment::http::to_one_line;
 use crate::node::{ErrorCode, Rejection};
 use crate::process::ErasedWorkload;
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::failures::to_process_end;
+use crate::process::http_client::SecretsLine;
 use crate::process::line::{parse_response, shorten_line, type_tag};
 use crate::process::stderr::Destination;
 use crate::process::system::ClientKind;
@@ -59,6 +60,11 @@ impl Servers {
         if line.trim_ascii().is_empty() {
             return;
         }
+        if self.deployment.clients.http.is_some()
+            && let Some(SecretsLine { secrets }) = SecretsLine::parse(line)
+        {
+            return secrets.iter().for_each(|secret| self.run.secrets.add(secret));
+        }
         let (me, now, judge) = (ctx.me(), ctx.host_time(), self.run.judge);
         let name = self.clients[index].name;
         self.run.log(LineKind::Sent, &[format!("{name}: ").as_bytes(), line].concat(), ctx);
@@ -71,6 +77,9 @@ impl Servers {
         };
         let parsed = match client.request.as_ref().filter(|request| request.is_written) {
             Some(request) => parse_client_line(judge, &request.body, line)
+                .map(|result| {
+                    result.map_err(|error| Rejection { text: self.run.secrets.mask(&error.text), ..error })
+                })
                 .map(|result| match result {
                     Err(error) if request.is_final => {
                         accept_unknown_key(self.deployment, &request.body, error)
@@ -88,8 +97,10 @@ impl Servers {
                 self.outcomes.has_response = true;
                 match &result {
                     Err(rejection) if !describes_state(rejection.code) => {
-                        let words = if self.deployment.clients.http.is_some() {
-                            format!("got {}", shorten_line(to_one_line(&rejection.text).as_bytes()))
+                        let words = if let Some(request) = &client.request
+                            && self.deployment.clients.http.is_some()
+                        {
+                            describe_http_error(self.deployment, &request.body, rejection)
                         } else {
                             let text = shorten_line(rejection.text.as_bytes());
                             let colon = if text.is_empty() { "" } else { ": " };

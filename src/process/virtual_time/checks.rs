@@ -51,7 +51,7 @@ pub(super) fn aim_final_requests(
             at: setup.end + Span::from_nanos(index),
             client: ClientId(0),
             node,
-            request: Body::new(request),
+            request: Body::new(deployment.to_sent_form(request)),
             effect: ReadOrWrite::Changes,
             phase: Phase::Final,
         });
@@ -282,7 +282,7 @@ impl EndedRun<'_> {
 
     fn to_problem(&self, timed: TimedFailure, cluster: &Cluster<'_>) -> (Problem, Evidence) {
         let CheckFailure { problem, identity, cited, nodes, .. } = timed.failure;
-        let history = cluster.history();
+        let history = self.state.lock().run().secrets.mask_responses(&cluster.history());
         let known_count = history.partition_point(|entry| entry.invoked.at <= timed.at);
         let mut evidence = self.judge.cite(&history[..known_count], &cited, nodes, timed.at);
         // Unless a final request shows the problem, anything that has happened before the check may have caused it.

@@ -11,7 +11,7 @@ use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::deployment::http::HttpRequest;
 use crate::deployment::templates::RequestId;
-use crate::deployment::{Clients, Demand, Deployment, REQUESTS, UPGRADE, find_written_id};
+use crate::deployment::{Clients, Deployment, REQUESTS, UPGRADE, has_written_id};
 use crate::process::line::shorten_line;
 use crate::run::Protocol;
 use crate::scenario::document::{Document, Raw, ScenarioError};
@@ -130,9 +130,7 @@ fn list_requests(
 /// Fails if a `once_in` has nothing to look for in a load that is shorter than was asked. A run would take that for a shrunk one, and only warn.
 fn require_writes(deployment: &Deployment, requests: &[Raw]) -> Result<(), PreparationError> {
     for (name, check) in &deployment.checks {
-        if let Demand::OnceIn { of } = &check.demand
-            && requests.iter().all(|request| find_written_id(&request.0, of.as_deref()).is_none())
-        {
+        if check.demand.is_about_writes() && !requests.iter().any(|request| has_written_id(&request.0, check.of())) {
             let text = format!(
                 "clients.requests printed no write with an `id` that the check {name} could look for; add that field as a text, or correct `of`"
             );
@@ -165,7 +163,7 @@ fn add_reads_of_checks(scenario: &mut Scenario, deployment: &Deployment) {
     }
 }
 
-fn to_raw(request: &HttpRequest) -> Raw {
+pub(super) fn to_raw(request: &HttpRequest) -> Raw {
     to_saved_form(&request.to_json()).expect("the request comes from a template or a scenario")
 }
 

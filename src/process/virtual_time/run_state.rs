@@ -7,9 +7,11 @@ use rumormill_core::internal::{LineKind, LogQueue, LogSink, ProblemKind, Program
 use rumormill_linux::message_bytes;
 use rustix::io::Errno;
 
+use super::listed_writes::Baseline;
 use super::node_clock::{ClockReading, NodeClock};
 use super::nodes::Warnings;
 use super::processor::PinnedCpu;
+use super::secrets::Secrets;
 use super::stepped_process::{Process, StepInput};
 use super::{PreparationError, SpawnMode, StartError};
 use crate::base::hash::IndexMap;
@@ -47,6 +49,8 @@ pub(crate) struct RunState {
     pub(crate) incidents: ProgramIncidents,
     /// The warnings of the checks and of the probes that follow them.
     pub(crate) check_warnings: Warnings,
+    pub(crate) baseline: Baseline,
+    pub(crate) secrets: Secrets,
     /// In the workload `command`, the node to which each client has last sent a packet.
     pub(crate) command_peers: IndexMap<ClientId, NodeId>,
     /// The patterns that a log should sometimes show, and whether it has.
@@ -123,6 +127,8 @@ impl RunState {
             client_timeout: (!may_delay_nodes(setup, system)).then_some(setup.timeout),
             incidents: ProgramIncidents::default(),
             check_warnings: Warnings::new(),
+            baseline: Baseline::default(),
+            secrets: Secrets::new(system.file()),
             command_peers: IndexMap::default(),
             reached: Vec::new(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),

@@ -1,10 +1,11 @@
 //! Runs a scenario in virtual time with an external program in place of the built-in protocol, and judges the run in the same way.
 
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, RoleLayout, Steering, check_fault_needs};
 
+use super::listed_writes::{Baseline, ListedWrites, to_baseline_scenario};
 use super::resolve::{check_references, resolve};
 use super::single_run::{Extras, RunResult, SingleRun};
 use super::{PreparationError, ProgramPool, SpawnMode, UnsupportedProgram};
@@ -246,6 +247,33 @@ impl ExternalProtocol {
         Some(resolve(scenario, system.file()?, self.protocol, &print))
     }
 
+    /// Returns what the checks list in a run without faults, if they need to know. That run is made once.
+    fn find_baseline(&self, scenario: &Scenario) -> Baseline {
+        let Some(deployment) = self.pool.system.file() else { return Baseline::NotNeeded };
+        if !deployment.has_open_listings() || scenario.workload.name != REQUESTS {
+            return Baseline::NotNeeded;
+        }
+        let scenario = to_baseline_scenario(scenario, deployment);
+        let hash = stable_hash(&scenario);
+        let mut known = lock(&self.pool.listed_writes);
+        if let Some(listed) = known.get(&hash) {
+            return Baseline::Known(listed.clone());
+        }
+
+        let recorded = Arc::new(Mutex::new(ListedWrites::default()));
+        let extras = Extras { baseline: Some(&Baseline::Recording(recorded.clone())), ..Extras::default() };
+        let inspection = self.pool.replace_inspection(None);
+        self.run_within_file_limit(&scenario, None, None, extras);
+        self.pool.replace_inspection(inspection);
+
+        let listed = Arc::new(lock(&recorded).clone());
+        // A run that has not reached its checks may have been cancelled.
+        if listed.is_complete(deployment) {
+            known.insert(hash, listed.clone());
+        }
+        Baseline::Known(listed)
+    }
+
     /// Waits until enough file descriptors are free, and then runs the scenario.
     fn run_within_file_limit(
         &self,
@@ -256,6 +284,8 @@ impl ExternalProtocol {
     ) -> RunResult {
         let pool = self.pool;
         let _labels = NodeLabels::show(pool.system.file().map(|file| file.node_names()).unwrap_or_default());
+        let baseline = extras.baseline.cloned().unwrap_or_else(|| self.find_baseline(scenario));
+        let extras = Extras { baseline: Some(&baseline), ..extras };
         let client_count = if pool.system.has_client_programs() { scenario.client_count() } else { 0 };
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count() + client_count);
         let template_files = TEMPLATES_PER_NODE * run_files;

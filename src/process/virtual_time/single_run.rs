@@ -19,11 +19,13 @@ use super::checks::{Cluster, EndedRun, Examine, aim_final_requests};
 use super::hung_requests::fails_by_silence;
 use super::inspected_run::{self, InspectionFeed};
 use super::late_reads::{LatePass, read_again};
+use super::listed_writes::Baseline;
 use super::message_nodes::MessageNodes;
 use super::nodes::{FaultFeed, ProgramDiagnostics, SharedRunState, Warnings};
 use super::patience::Patience;
 use super::run_state::RunState;
 use super::scenarios::{ExternalProtocol, GROWING_WORKLOADS};
+use super::secrets::{Secrets, hold_events};
 use super::storm::MessageStormLimit;
 use super::verdict::Findings;
 use crate::base::id::{Members, NodeId};
@@ -64,6 +66,7 @@ pub(super) struct Extras<'a> {
     pub(super) injection_window: Option<&'a Range<Time>>,
     pub(super) log: Option<&'a Arc<dyn LogSink>>,
     pub(super) steering: Option<&'a Steering>,
+    pub(super) baseline: Option<&'a Baseline>,
 }
 
 /// The inputs of a run.
@@ -82,6 +85,7 @@ pub(super) struct RunResult {
     pub(super) injection_points: Vec<InjectionPoint>,
     /// The system's error if there were too few processes, files or memory.
     pub(super) shortage: Option<io::Error>,
+    secrets: Secrets,
 }
 
 /// A run at time 0. Its servers have booted, or have failed to.
@@ -138,7 +142,21 @@ impl Guard {
 }
 
 impl SingleRun<'_> {
-    pub(super) fn run(&self, mut observer: Option<&mut dyn Observer>) -> RunResult {
+    pub(super) fn run(&self, observer: Option<&mut dyn Observer>) -> RunResult {
+        let has_secrets = self.system().file().is_some_and(|file| file.clients.has_secrets());
+        match observer {
+            // The observer of a search shows nothing.
+            Some(observer) if has_secrets && self.extras.steering.is_none() => {
+                let mut events = hold_events(self.scenario);
+                let result = self.run_steps(Some(&mut events));
+                result.secrets.replay(events, observer);
+                result
+            }
+            observer => self.run_steps(observer),
+        }
+    }
+
+    fn run_steps(&self, mut observer: Option<&mut dyn Observer>) -> RunResult {
         let start = self.begin();
         let mut held =
             if observer.is_some() { HeldEvents::new(&start.setup.members) } else { HeldEvents::default() };
@@ -166,12 +184,14 @@ impl SingleRun<'_> {
         warnings.extend(findings.decide(&mut summary, self.scenario));
 
         let explanations = Explanations { incidents, tolerated_violations, warnings, hang, sends_forever };
+        let secrets = run.state.lock().run().secrets.clone();
         let mut summary = self.explain(summary, run, explanations);
+        secrets.mask_logs(&mut summary.programs);
         recovery.extend_run(&mut summary, held, reborrow(&mut observer));
         if let Some(hang) = &summary.programs.hang {
             hang.waits.iter().for_each(|wait| observer.see(hang.observed_at, &wait.as_event()));
         }
-        RunResult { summary, injection_points, shortage: shortage::take().or(shortage) }
+        RunResult { summary, injection_points, shortage: shortage::take().or(shortage), secrets }
     }
 
     /// Runs another scenario while this run waits, and then lets `action` ask its servers. Returns `None` if that
@@ -184,7 +204,7 @@ impl SingleRun<'_> {
     ) -> Option<T> {
         let is_abandoned = self.extras.steering.and_then(|steering| steering.is_abandoned.clone());
         let steering = Steering { is_abandoned, ..Steering::default() };
-        let extras = Extras { steering: Some(&steering), ..Extras::default() };
+        let extras = Extras { steering: Some(&steering), baseline: self.extras.baseline, ..Extras::default() };
         let other = SingleRun { scenario, extras, ..*self };
         let (mut sim, mut run) = other.simulate(other.begin(), None, None);
 
@@ -238,6 +258,7 @@ impl SingleRun<'_> {
         let launcher = pool.launcher(&setup.members);
         let mut run = RunState::new(system, judge, &setup, self.spawn_mode, self.extras.log.cloned());
         run.inspection = pool.replace_inspection(None);
+        run.baseline = self.extras.baseline.cloned().unwrap_or_default();
         run.is_abandoned = steering.is_abandoned;
         if reactor.is_some() || steering.driver.is_some() {
             run.expect_delays();

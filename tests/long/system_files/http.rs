@@ -330,7 +330,7 @@ fn a_wrong_key_gets_an_error_with_its_line() {
         ("send = [\n'GET /',\n'post /a']", ":6: clients.send.1: a request begins with its method"),
         ("send = ['GET http://web/']", ":4: clients.send.0: the path must begin with /"),
         ("send = ['GET /a b']", "write %20"),
-        ("send = ['PUT /$id']", "unknown variable $id; a template has only $ID"),
+        ("send = ['PUT /$id']", "unknown variable $id; write $ID"),
         ("send = ['PUT /${ID']", "unknown variable"),
         ("send = ['PUT / {\"key\": $ID}']", ":4: clients.send.0: the body is not JSON"),
         ("send = ['PUT /$KEY2']\nkeys = 1", "set `keys` to 2 or more"),

@@ -1,4 +1,4 @@
-//! The stage that tests the examples of etcd, SQLite, the shop and the orders: each passes as it is, and fails with an unsafe setting or a bug.
+//! The stage that tests the examples of etcd, SQLite, the shop, the orders and the notes: each passes as it is, and fails with an unsafe setting or a bug.
 
 use super::{Outcome, built, command};
 use crate::root;
@@ -9,6 +9,7 @@ const SQLITE: &str =
     "-w g-set --client $0/sqlite/client.py --time-limit 3 --settle 1 --nemesis crash --nemesis-interval 0.5";
 const SHOP: &str = "run $0/../systems/shop/double-charge.json --system $0/../systems/shop/rumormill.toml";
 const ORDERS: &str = "run $0/../systems/orders/lost-order.json --system $0/../systems/orders/rumormill.toml";
+const NOTES: &str = "run $0/../systems/notes/restart.json --system $0/../systems/notes/rumormill.toml";
 
 pub(super) fn test_examples() -> Outcome {
     let (etcd, sqlite) = rayon::join(
@@ -29,7 +30,9 @@ pub(super) fn test_examples() -> Outcome {
         rayon::join(|| run(SHOP, 0), || run(&format!("{SHOP} --env BUG=retry"), 1));
     let (fixed_orders, broken_orders) =
         rayon::join(|| run(ORDERS, 0), || run(&format!("{ORDERS} --env BUG=claim"), 1));
-    Ok([etcd?, sqlite?, fixed_shop?, broken_shop?, fixed_orders?, broken_orders?].concat())
+    let (fixed_notes, broken_notes) =
+        rayon::join(|| run(NOTES, 0), || run(&format!("{NOTES} --env BUG=trash"), 1));
+    Ok([etcd?, sqlite?, fixed_shop?, broken_shop?, fixed_orders?, broken_orders?, fixed_notes?, broken_notes?].concat())
 }
 
 fn test(options: &str, seeds: &str, exit_code: i32) -> Outcome {

@@ -397,7 +397,7 @@ impl Examiner<'_, '_> {
         match servers.judge_listings(name, check, &listings, &history.entries, &self.run.grace) {
             Ok(doubt) => Answer::Right(doubt),
             Err(failure) => {
-                let outputs = Vec::from_iter(listings.iter().map(Listing::outputs));
+                let outputs = Vec::from_iter(listings.iter().map(Listing::pages));
                 to_wrong_answer(*failure, None, stable_hash(&outputs))
             }
         }

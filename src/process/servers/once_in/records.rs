@@ -8,37 +8,65 @@ use std::fmt;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
 use crate::base::hash::IndexSet;
+use crate::deployment::http::Selector;
+use crate::deployment::http::selector::to_text;
 use crate::deployment::templates::is_generated_id;
 
+/// Maximum distance of an id from the last slash of its URL, in characters.
+const MAX_LINK_CHARS: usize = 200;
+
 /// The number of records for each id that has any.
-pub(super) type Counts<'a> = BTreeMap<&'a str, usize>;
+pub(in crate::process::servers) type Counts<'a> = BTreeMap<&'a str, usize>;
 
 /// The ids to look for.
-pub(super) struct IdFinder<'a> {
+#[derive(Clone)]
+pub(in crate::process::servers) struct IdFinder<'a> {
     ids: IndexSet<&'a str>,
     lengths: BTreeSet<usize>,
     first_chars: Vec<char>,
+    /// Whether an id does not count inside a URL or an address of e-mail.
+    skips_links: bool,
 }
 
 /// A JSON value. Unlike `serde_json::Value` it keeps a key that comes twice, which may be the very duplicate.
-enum Json {
+pub(super) enum Json {
     Scalar(String),
     List(Vec<Json>),
     Object(Vec<(String, Json)>),
 }
 
 impl<'a> IdFinder<'a> {
-    pub(super) fn new(ids: IndexSet<&'a str>) -> IdFinder<'a> {
+    pub(in crate::process::servers) fn new(ids: IndexSet<&'a str>) -> IdFinder<'a> {
         let lengths = ids.iter().map(|id| id.len()).collect();
         let first_chars = BTreeSet::from_iter(ids.iter().filter_map(|id| id.chars().next()));
-        IdFinder { ids, lengths, first_chars: Vec::from_iter(first_chars) }
+        IdFinder { ids, lengths, first_chars: Vec::from_iter(first_chars), skips_links: false }
     }
 
-    /// Counts the records of several outputs together.
-    pub(super) fn count_records(&self, outputs: &[String]) -> Counts<'a> {
-        add_up(outputs.iter().map(|output| match serde_json::from_str(output) {
-            Ok(json) => self.count_in_json(&json),
-            Err(_) => self.count_in_lines(output),
+    /// Counts the records of several outputs together. With `ids`, each value that it selects is one record.
+    pub(in crate::process::servers) fn count_listed(
+        &self,
+        outputs: &[&str],
+        ids: Option<&Selector>,
+    ) -> Counts<'a> {
+        if let Some(ids) = ids {
+            let records = outputs.iter().flat_map(|output| ids.select_records(output));
+            let count =
+                |record| self.count_mentions(&to_text(&record)).into_keys().map(|id| (id, 1)).collect();
+            return add_up(records.map(count));
+        }
+        // A link only refers to a record, unless the listing has nothing else of it.
+        let mut counts = self.count_records(outputs);
+        for (id, count) in (IdFinder { skips_links: true, ..self.clone() }).count_records(outputs) {
+            counts.entry(id).and_modify(|with_links| *with_links = count.min(*with_links));
+        }
+        counts
+    }
+
+    fn count_records(&self, outputs: &[&str]) -> Counts<'a> {
+        add_up(outputs.iter().map(|output| match parse_json(output) {
+            Some(documents) if documents.len() == 1 => self.count_in_json(&documents[0]),
+            Some(documents) => self.count_in_json(&Json::List(documents)),
+            None => self.count_in_lines(output),
         }))
     }
 
@@ -116,7 +144,8 @@ impl<'a> IdFinder<'a> {
                 let id = *self.ids.get(text.get(start..start + length)?)?;
                 let is_in_word = text[..start].ends_with(char::is_alphanumeric)
                     || text[start + length..].starts_with(char::is_alphanumeric);
-                (is_generated_id(id) || !is_in_word).then_some(id)
+                let is_skipped = self.skips_links && is_in_link(&text[..start], &text[start + length..]);
+                ((is_generated_id(id) || !is_in_word) && !is_skipped).then_some(id)
             };
             if start >= last_end
                 && let Some(id) = self.lengths.iter().rev().find_map(find)
@@ -129,8 +158,23 @@ impl<'a> IdFinder<'a> {
     }
 }
 
+/// Parses one JSON value, or several objects in a row, as `jq` prints them.
+pub(super) fn parse_json(output: &str) -> Option<Vec<Json>> {
+    let documents: Vec<Json> =
+        serde_json::Deserializer::from_str(output).into_iter().collect::<Result<_, _>>().ok()?;
+    (documents.len() == 1 || documents.iter().all(|json| matches!(json, Json::Object(_))))
+        .then_some(documents)
+}
+
+/// Returns whether an id between these two texts is a part of a URL or of an address of e-mail.
+fn is_in_link(before: &str, after: &str) -> bool {
+    let is_in_token = |c: &char| !c.is_whitespace() && !"\"',;|<>()[]{}".contains(*c);
+    let mut token = before.chars().rev().take(MAX_LINK_CHARS).take_while(is_in_token);
+    after.starts_with('@') || token.any(|c| c == '/' || c == '?')
+}
+
 /// Returns whether the keys of an object are data, and not the names of fields.
-fn is_map(fields: &[(String, Json)]) -> bool {
+pub(super) fn is_map(fields: &[(String, Json)]) -> bool {
     fields.iter().all(|(key, _)| key.contains(char::is_numeric))
 }
 
@@ -224,7 +268,7 @@ mod tests {
     /// Counts the records of "o-1" in an output that has ' for ".
     fn count(output: &str) -> usize {
         let finder = IdFinder::new(IndexSet::from_iter(["o-1", "o-2", "o-1-2", "x-o-1"]));
-        finder.count_records(&[output.replace('\'', "\"")]).get("o-1").copied().unwrap_or_default()
+        finder.count_listed(&[&output.replace('\'', "\"")], None).get("o-1").copied().unwrap_or_default()
     }
 
     #[test]
@@ -242,6 +286,9 @@ mod tests {
             "[['o-1', 'note on o-1', null], ['o-2', '', -1]]",
             "{'o-1': {'key': 'o-1', 'url': '/o-1'}, 'o-2': {}}",
             "{'orders': [{'key': 'o-1'}], 'newest': {'key': 'o-1', 'url': '/o-1'}}",
+            "o-1,o-1@example.test",
+            "{\n'key': 'o-1',\n'slug': 'o-1'\n}\n{\n'key': 'o-2'\n}",
+            "{'items': [{'key': 'o-1'}], 'links': [{'href': '/orders?after=o-1'}]}",
             "{'latest': 'o-1', 'orders': ['o-2', 'o\\u002d1']}",
         ] {
             assert_eq!(count(output), 1, "{output}");
@@ -253,6 +300,7 @@ mod tests {
         for output in [
             "1|o-1\n2|o-1",
             "o-1,o-2,o-1",
+            "/orders/o-1\n/orders/o-1",
             "cart|{o-1,o-1}",
             "[['o-1', 'o-1']]",
             "{'ann': 'o-1', 'bob': 'o-1'}",

@@ -1,0 +1,171 @@
+//! What a client knows after its login: the values that it has kept, and its cookies. It sends nothing.
+
+use cookie::Cookie;
+use cookie::time::OffsetDateTime;
+use serde_json::Value;
+
+use super::links::{resolve_link, without_query};
+use super::response::{Response, decode_cookie};
+use super::{HttpClient, Kept};
+use crate::base::hash::IndexMap;
+use crate::deployment::http::selector::{SelectorKind, to_text};
+use crate::deployment::http::{Cause, Objection, Selector, is_write};
+
+/// The last segments of paths that are login pages, without `-`, `_` and an extension.
+const LOGIN_WORDS: [&str; 3] = ["login", "logon", "signin"];
+
+/// Minimum length of a cookie that counts as a secret, in bytes. Shorter ones are settings, such as a language.
+const MIN_SECRET_COOKIE_BYTES: usize = 8;
+
+pub(super) struct Session<'a> {
+    settings: &'a HttpClient,
+    is_open: bool,
+    kept: Kept,
+    /// The value of each cookie, by its path and its name.
+    cookies: IndexMap<(String, String), String>,
+    /// Whether a login redirects to `/`, which is then no login page.
+    lands_on_root: bool,
+    new_secrets: Vec<String>,
+}
+
+impl<'a> Session<'a> {
+    pub(super) fn new(settings: &'a HttpClient) -> Session<'a> {
+        Session {
+            settings,
+            is_open: false,
+            kept: Kept::default(),
+            cookies: IndexMap::default(),
+            lands_on_root: false,
+            new_secrets: Vec::new(),
+        }
+    }
+
+    fn has_login(&self) -> bool {
+        !self.settings.login.is_empty()
+    }
+
+    pub(super) fn is_needed(&self) -> bool {
+        self.has_login() && !self.is_open
+    }
+
+    pub(super) fn reset(&mut self) {
+        self.kept.clear();
+        self.cookies.clear();
+    }
+
+    pub(super) fn begin(&mut self) {
+        self.is_open = true;
+    }
+
+    /// Ends the session if a failure may mean that the server has. Returns whether it certainly does.
+    ///
+    /// Frameworks answer with 403 or 419 if they no longer know a CSRF token, but also if a user lacks a right.
+    pub(super) fn end_after(&mut self, cause: &Cause) -> bool {
+        let is_certain = cause.status() == Some(401) || cause.objection() == Some(&Objection::LoginPage);
+        if is_certain || matches!(cause.status(), Some(403 | 419)) {
+            self.is_open = false;
+        }
+        is_certain && self.has_login()
+    }
+
+    pub(super) fn keep(&mut self, values: Kept) {
+        self.new_secrets.extend(values.values().map(to_text));
+        self.kept.extend(values);
+    }
+
+    pub(super) fn take_new_secrets(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.new_secrets)
+    }
+
+    /// Returns a value that the login has kept, or a variable of the environment.
+    #[expect(clippy::disallowed_methods, reason = "a traced client has the environment of its run")]
+    pub(super) fn find_value(&self, name: &str) -> Option<Value> {
+        if let Some(value) = self.kept.get(name) {
+            return Some(value.clone());
+        }
+        let name = self.settings.variables.iter().find(|variable| *variable == name)?;
+        std::env::var(name).ok().map(Value::from)
+    }
+
+    /// Returns the first value of a response. A cookie may also have come with an earlier one.
+    pub(super) fn select(&self, selector: &Selector, response: &Response) -> Option<Value> {
+        response.select_all(selector).into_iter().next().or_else(|| {
+            let SelectorKind::Cookie(wanted) = &selector.kind else { return None };
+            self.cookies.iter().find(|((_, name), _)| name == wanted).map(|(_, value)| decode_cookie(value))
+        })
+    }
+
+    /// Stores the cookies of a response. There is one host and no TLS, so `Domain` and `Secure` are ignored.
+    pub(super) fn take_cookies(&mut self, response: &Response) {
+        if !self.has_login() {
+            return;
+        }
+        for cookie in response.list_cookies() {
+            let key = (cookie.path().unwrap_or("/").to_owned(), cookie.name().to_owned());
+            let value = cookie.value().to_owned();
+            if has_expired(&cookie) {
+                self.cookies.shift_remove(&key);
+            } else if self.cookies.get(&key) != Some(&value) {
+                if value.len() >= MIN_SECRET_COOKIE_BYTES {
+                    self.new_secrets.push(value.clone());
+                }
+                self.cookies.insert(key, value);
+            }
+        }
+    }
+
+    /// Returns `name=value` for each cookie of a path (RFC 6265, section 5.1.4).
+    pub(super) fn list_cookies(&self, path: &str) -> Vec<String> {
+        let covers = |scope: &str| {
+            let rest = without_query(path).strip_prefix(scope);
+            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || scope.ends_with('/'))
+        };
+        let cookies = self.cookies.iter().filter(|((scope, _), _)| covers(scope));
+        cookies.map(|((_, name), value)| format!("{name}={value}")).collect()
+    }
+
+    /// Records where the response to the credentials leads.
+    pub(super) fn note_landing(&mut self, response: &Response) {
+        self.lands_on_root |= find_target(response).is_some_and(|path| path.is_empty());
+    }
+
+    /// Returns whether a response redirects to a path of `login` up to its first write, or to one with a name such as /login.
+    pub(super) fn is_redirected_to_login(&self, response: &Response) -> bool {
+        let Some(target) = find_target(response) else { return false };
+        if !self.has_login() || (target.is_empty() && self.lands_on_root) {
+            return false;
+        }
+
+        let login = &self.settings.login;
+        let first_write = login.iter().position(|request| is_write(&request.method));
+        let mut requests = login[..first_write.map_or(0, |index| index + 1)].iter();
+        let last_segment = target.rsplit('/').next().unwrap_or_default().to_ascii_lowercase();
+        let word = last_segment.split('.').next().unwrap_or_default().replace(['-', '_'], "");
+        requests.any(|request| to_page(&request.path) == target) || LOGIN_WORDS.contains(&word.as_str())
+    }
+}
+
+fn has_expired(cookie: &Cookie<'_>) -> bool {
+    match (cookie.max_age(), cookie.expires_datetime()) {
+        (Some(age), _) => !age.is_positive(),
+        (None, Some(end)) => end <= OffsetDateTime::now_utc(),
+        (None, None) => false,
+    }
+}
+
+/// Returns the page to which a response redirects.
+fn find_target(response: &Response) -> Option<String> {
+    if !(300..400).contains(&response.status) {
+        return None;
+    }
+    let link = response.find_header("location")?;
+    // A bare name is a relative link here, since it cannot be a cursor.
+    let path =
+        resolve_link(&response.path, link).or_else(|| resolve_link(&response.path, &format!("{link}?")))?;
+    Some(to_page(&path).to_owned())
+}
+
+/// Returns a path without its query and a last slash.
+fn to_page(path: &str) -> &str {
+    without_query(path).trim_end_matches('/')
+}

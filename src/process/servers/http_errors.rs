@@ -1,0 +1,85 @@
+//! Explains the errors of the built-in HTTP client, and finds those that show a mistake in the system file and not in the server.
+
+use super::Servers;
+use crate::base::text::printable;
+use crate::base::time::Time;
+use crate::deployment::Deployment;
+use crate::deployment::http::{HttpError, HttpRequest, Objection, Stage, to_one_line};
+use crate::node::Rejection;
+use crate::process::Body;
+use crate::process::line::{shorten, type_tag};
+use crate::process::violations::ViolationKind;
+use crate::workload::{Entry, Outcome, Reason};
+
+/// Quotes an error in words that follow the name of its request, and says which line of the file may be wrong.
+pub(super) fn describe_http_error(deployment: &Deployment, request: &Body, rejection: &Rejection) -> String {
+    let parsed = HttpRequest::from_json(&request.text).zip(HttpError::of(&request.text, rejection));
+    quote(rejection, parsed.and_then(|(request, error)| deployment.advise_on_error(&request, &error)))
+}
+
+fn quote(rejection: &Rejection, advice: Option<String>) -> String {
+    let words = format!("got {}", shorten(&to_one_line(&rejection.text)));
+    match advice {
+        Some(advice) if words.ends_with('.') => format!("{words} {advice}"),
+        Some(advice) => format!("{words}. {advice}"),
+        None => words,
+    }
+}
+
+fn find_error(entry: &Entry<Body, Body>) -> Option<(&Rejection, HttpError)> {
+    match &entry.outcome {
+        Outcome::Fail(Reason::Rejected(rejection)) | Outcome::Info(Reason::Rejected(rejection)) => {
+            Some((rejection, HttpError::of(&entry.request.text, rejection)?))
+        }
+        Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => None,
+    }
+}
+
+/// Returns the number of requests of a flow that have certainly succeeded.
+fn count_successes(entry: &Entry<Body, Body>) -> usize {
+    match find_error(entry).map(|(_, error)| error.stage) {
+        _ if matches!(entry.outcome, Outcome::Ok(_)) => usize::MAX,
+        Some(Stage::Failed(number) | Stage::InDoubt(number) | Stage::Login { before: number, .. }) => {
+            number.saturating_sub(1)
+        }
+        Some(Stage::First | Stage::Page(_)) | None => 0,
+    }
+}
+
+impl Servers {
+    /// Ends a run without a verdict if a `keep` has never found its value, or if the server has hung up on every request.
+    pub(super) fn report_wrong_template(&mut self, history: &[Entry<Body, Body>], now: Time) {
+        if self.deployment.clients.http.is_none() || self.run.first_violation().is_some() {
+            return;
+        }
+        let is_early =
+            |entry: &&Entry<Body, Body>| self.faults.iter().all(|fault| entry.completed.at < fault.at);
+        let has_answer = history.iter().any(|entry| {
+            matches!(entry.outcome, Outcome::Ok(_))
+                || find_error(entry).is_some_and(|(_, error)| error.status().is_some())
+        });
+        let describe = |entry: &Entry<Body, Body>| {
+            let (rejection, error) = find_error(entry)?;
+            let kind = type_tag(&entry.request.text);
+            let words = if has_answer {
+                let lacks_value = matches!(error.cause.objection(), Some(Objection::NoValue(_)));
+                let got_further = |other: &Entry<Body, Body>| {
+                    count_successes(other) > count_successes(entry) && type_tag(&other.request.text) == kind
+                };
+                if !lacks_value
+                    || matches!(error.stage, Stage::Login { .. })
+                    || history.iter().any(got_further)
+                {
+                    return None;
+                }
+                describe_http_error(self.deployment, &entry.request, rejection)
+            } else {
+                quote(rejection, Some(self.deployment.advise_on_silence(&error)?))
+            };
+            Some((entry.node, printable(&format!("no `{}` succeeded. The first {words}", shorten(&kind)))))
+        };
+        if let Some((node, text)) = history.iter().filter(is_early).find_map(describe) {
+            self.report_with_logs(node, now, ViolationKind::NoSuccess, text, Vec::new());
+        }
+    }
+}

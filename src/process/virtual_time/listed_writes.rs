@@ -1,0 +1,118 @@
+//! Finds out which check lists which type of writes, with one short run without faults for all runs of a command.
+//!
+//! A run cannot tell that by itself: a check that lacks all writes of a type may have lost them, or may be for another type.
+
+use std::sync::{Arc, Mutex};
+
+use rumormill_core::internal::{SystemChoices, with_drawn_system};
+use serde_json::json;
+
+use super::resolve::to_raw;
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::time::{Span, Time};
+use crate::deployment::{Demand, Deployment};
+use crate::scenario::document::{Document, Raw};
+use crate::scenario::{Choice, ExplicitOperation, Scenario};
+use crate::sim::network::{Latency, NetworkConfig};
+
+/// Minimum number of times that the run sends each template. A server may refuse the first ones.
+const MIN_ROUNDS: usize = 3;
+
+/// Virtual time between two of its requests.
+const INTERVAL: Span = Span::from_millis(200);
+
+/// Requests per second in the run for a command's load, unless the file sets a rate.
+const DEFAULT_RATE: f64 = 5.0;
+
+/// What a run knows about the run without faults.
+#[derive(Clone, Default)]
+pub(crate) enum Baseline {
+    /// Each check looks for all writes, or names its own.
+    #[default]
+    NotNeeded,
+    /// This is that run. Its checks only record what they list.
+    Recording(Arc<Mutex<ListedWrites>>),
+    Known(Arc<ListedWrites>),
+}
+
+/// The types of the writes that each check lists, by its name.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ListedWrites(pub(crate) IndexMap<String, IndexSet<String>>);
+
+impl ListedWrites {
+    pub(super) fn is_complete(&self, deployment: &Deployment) -> bool {
+        deployment.checks.iter().all(|(name, check)| !check.demand.is_about_writes() || self.0.contains_key(name))
+    }
+
+    /// Returns whether the check with this name looks for the writes of a type. If no check lists them, all do.
+    ///
+    /// But a write with a key may only have been overwritten, so it then belongs to `latest_in` alone.
+    pub(crate) fn belongs_to(
+        &self,
+        name: &str,
+        kind: &str,
+        key: Option<&serde_json::Value>,
+        deployment: &Deployment,
+    ) -> bool {
+        if self.0.values().any(|kinds| kinds.contains(kind)) {
+            return self.0.get(name).is_some_and(|kinds| kinds.contains(kind));
+        }
+
+        let mut open = Vec::from_iter(deployment.checks.iter().filter(|(_, check)| check.demand.is_about_writes()));
+        if open.iter().any(|(_, check)| check.of() == Some(kind)) {
+            return false;
+        }
+        open.retain(|(_, check)| check.of().is_none());
+        let mut suited = open.clone();
+        suited.retain(|(_, check)| matches!(check.demand, Demand::LatestIn { .. }) == key.is_some());
+        let owners = if suited.is_empty() { open } else { suited };
+        owners.iter().any(|(owner, _)| *owner == name)
+    }
+}
+
+/// Returns the run without faults for a scenario. It has the same nodes and settings, but nothing else of its seed.
+pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment) -> Scenario {
+    let scenario = with_drawn_system(scenario);
+    let served = deployment.nodes_of(deployment.served_role(), &scenario.members());
+    let mut operations = Vec::new();
+    let mut at = Time::ZERO;
+    for (round, (client, node)) in (0..).zip(&served).cycle().take(served.len().max(MIN_ROUNDS)).enumerate() {
+        for request in deployment.clients.list_samples(round) {
+            operations.push(ExplicitOperation { at, client, node: *node, request: to_raw(&request) });
+            at = at + INTERVAL;
+        }
+    }
+
+    let has_templates = deployment.clients.requests.is_none();
+    let load = json!({
+        "rate": deployment.clients.rate.unwrap_or(DEFAULT_RATE),
+        "time_limit": if has_templates { at.since(Time::ZERO) + INTERVAL } else { deployment.time_limit() },
+    });
+    let mut system = SystemChoices::default();
+    if let Some(drawn) = scenario.system {
+        system.roles = drawn.roles;
+        system.vary = drawn.vary;
+        system.settings = drawn.settings;
+    }
+    let minimal = r#"{"name": "baseline", "nodes": 1, "protocol": {"-": {}}, "workload": {"-": {}}}"#;
+    let defaults = Document::parse("", minimal).and_then(|document| document.root().read());
+    Scenario {
+        program: scenario.program,
+        nodes: scenario.nodes,
+        names: scenario.names,
+        absent: scenario.absent,
+        start_date: scenario.start_date,
+        timeout: scenario.timeout,
+        settle: scenario.settle,
+        protocol: scenario.protocol,
+        workload: Choice { config: Raw(load.to_string()), ..scenario.workload },
+        concurrency: Some(served.len() as u32),
+        network: NetworkConfig {
+            latency: Latency::Constant(deployment.latency()),
+            ..NetworkConfig::default()
+        },
+        operations: has_templates.then_some(operations),
+        system: Some(system),
+        ..defaults.expect("these keys suffice")
+    }
+}
