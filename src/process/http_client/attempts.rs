@@ -102,7 +102,8 @@ impl<'a> Transport<'a> {
             && (400..499).contains(&status)
             && status != 408
             && !self.may_answer_duplicate(request, status);
-        let target = response.find_header("location").map(|target| format!(" to {target}"));
+        let location = if (300..400).contains(&status) { response.find_header("location") } else { None };
+        let target = location.map(|target| format!(" to {target}"));
         let cause = Cause::Response {
             objection,
             status,

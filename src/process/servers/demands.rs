@@ -173,9 +173,18 @@ impl Servers {
 
         let (writes, outputs, has_faults) = (&writes[..], &listing.pages()[..], !self.faults.is_empty());
         let objection = if matches!(check.demand, Demand::OnceIn { .. }) {
-            let may_have_more_pages = listing.parts.iter().all(|part| part.read.is_some() && part.pages.len() == 1);
-            Comparison { check, history, writes, outputs, listing: &listing.name, has_faults, may_have_more_pages }
-                .find_objection()
+            let may_have_more_pages =
+                listing.parts.iter().all(|part| part.read.is_some() && part.pages.len() == 1);
+            Comparison {
+                check,
+                history,
+                writes,
+                outputs,
+                listing: &listing.name,
+                has_faults,
+                may_have_more_pages,
+            }
+            .find_objection()
         } else {
             Registers {
                 check,

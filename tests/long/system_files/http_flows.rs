@@ -58,7 +58,7 @@ fn a_session_that_a_restart_forgets_causes_no_false_loss() {
     for (login, mode) in [(TOKEN, "token"), (FORM, "form")] {
         let Some(workspace) = notes(&format!("{login}{EVERYTHING}")) else { return };
         let output = with_kill(&workspace, "run --log-stderr", "700ms", mode);
-        assert_says(&output, 0, &["notes, users, settings"]);
+        assert_says(&output, 0, &["notes · users · settings"]);
         assert!(!output.stdout.contains("warning"), "{output:?}");
         // One session for the load before the restart, one after it, and one for the checks.
         assert_eq!(output.stderr.matches("new session").count(), 3, "{output:?}");
@@ -119,8 +119,12 @@ fn a_flow_shrinks_to_its_beginning_and_its_saved_failure_needs_no_kept_value() {
 fn no_file_has_a_password_or_a_token() {
     for (login, mode) in [(TOKEN, "token"), (FORM, "form")] {
         let Some(workspace) = notes(&format!("{login}{EVERYTHING}")) else { return };
-        let command = "test --nemesis kill --nemesis-interval 1 --trace out.jsonl --html out.html --save out.json";
-        assert_says(&run(&workspace, &format!("{command} --env MODE='{mode} forgets-deletes' {PASSWORD}")), 1, &[]);
+        let command = "test --nemesis kill --nemesis-interval 0.3 --nemesis-delay 1 --trace out.jsonl --html out.html --save out.json";
+        assert_says(
+            &run(&workspace, &format!("{command} --env MODE='{mode} forgets-deletes' {PASSWORD}")),
+            1,
+            &[],
+        );
         assert!(workspace.read("out.jsonl").contains("new session ***"));
         for name in ["out.jsonl", "out.html", "out.json"] {
             let text = workspace.read(name);
@@ -250,5 +254,5 @@ fn the_file_with_every_key_for_logins_passes() {
     }
     let file = crate::support::root().join("tests/fixtures/every_key/login.toml");
     let output = Workspace::new().run(["test", "--system", file.to_str().unwrap()]);
-    assert_says(&output, 0, &["notes, settings"]);
+    assert_says(&output, 0, &["notes · settings"]);
 }

@@ -32,7 +32,17 @@ pub(super) fn test_examples() -> Outcome {
         rayon::join(|| run(ORDERS, 0), || run(&format!("{ORDERS} --env BUG=claim"), 1));
     let (fixed_notes, broken_notes) =
         rayon::join(|| run(NOTES, 0), || run(&format!("{NOTES} --env BUG=trash"), 1));
-    Ok([etcd?, sqlite?, fixed_shop?, broken_shop?, fixed_orders?, broken_orders?, fixed_notes?, broken_notes?].concat())
+    Ok([
+        etcd?,
+        sqlite?,
+        fixed_shop?,
+        broken_shop?,
+        fixed_orders?,
+        broken_orders?,
+        fixed_notes?,
+        broken_notes?,
+    ]
+    .concat())
 }
 
 fn test(options: &str, seeds: &str, exit_code: i32) -> Outcome {
