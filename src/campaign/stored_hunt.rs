@@ -9,6 +9,7 @@ use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::failure::Failure;
+use crate::report::commands::without_secrets;
 
 /// The file of the result in a folder.
 const RESULT: &str = "hunt.json";
@@ -79,7 +80,7 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
         point_to(finding, copy.clone());
         copies.push(copy);
     }
-    write(&folder.join(RESULT), result.to_json().as_bytes())?;
+    write(&folder.join(RESULT), without_secrets(&result.to_json()).as_bytes())?;
     Ok(result)
 }
 

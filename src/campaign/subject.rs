@@ -64,11 +64,6 @@ impl Subject {
     pub(crate) fn to_saved_program(self) -> Option<SavedProgram> {
         let program = self.program?;
         let mut saved = program.options.clone();
-        let secrets = self.system_file().into_iter().flat_map(|file| file.clients.secrets.keys());
-        for name in secrets {
-            let assignments = saved.env.iter_mut().filter(|option| option.starts_with(&format!("{name}=")));
-            assignments.for_each(|option| option.truncate(name.len()));
-        }
         saved.variables = Some(format_fingerprint(&program.inherited_names));
         Some(saved)
     }

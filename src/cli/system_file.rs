@@ -18,7 +18,7 @@ use crate::campaign::findings::save::{has_key, sanitize_file_name};
 use crate::campaign::known;
 use crate::deployment::{Deployment, FILE_NAME, Scalar};
 use crate::registry::Protocols;
-use crate::report::commands::program_path;
+use crate::report::commands::{program_path, set_secret_options};
 use crate::scenario::document::{Document, ScenarioError};
 
 /// The value of `--system` that stands for no option. Commands in reports leave it out.
@@ -157,6 +157,11 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
     };
     deployment.clients.secrets =
         deployment.resolve_names(&find_option).map_err(|error| to_failure(deployment, error))?;
+
+    let is_secret = |option: &&String| {
+        option.split_once('=').is_some_and(|(name, _)| deployment.clients.secrets.contains_key(name))
+    };
+    set_secret_options(options.iter().filter(is_secret).cloned().collect());
     Ok(())
 }
 

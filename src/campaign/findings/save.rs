@@ -9,6 +9,7 @@ use rumormill_core::internal::{SavedProgram, with_node_names};
 use crate::atomic_file;
 use crate::campaign::subject::Subject;
 use crate::failure::Failure;
+use crate::report::commands::to_public_option;
 use crate::run::{Protocol, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
@@ -116,7 +117,9 @@ pub(crate) fn with_program(mut document: Document, program: Option<&SavedProgram
     }
     match program {
         Some(program) => {
-            let json = serde_json::to_string(program).expect("a program can be written as JSON");
+            let mut program = program.clone();
+            program.env = program.env.iter().map(|option| to_public_option(option).to_owned()).collect();
+            let json = serde_json::to_string(&program).expect("a program can be written as JSON");
             document.set(&format!("{PROGRAM_KEY}={json}")).expect("a scenario is an object");
         }
         None => document.remove_key(PROGRAM_KEY),

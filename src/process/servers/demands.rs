@@ -15,11 +15,11 @@ use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::deployment::http::{HttpError, to_one_line};
 use crate::deployment::{Check, Demand};
+use crate::process::erased_workload::Grace;
 use crate::process::line::{shorten, type_tag};
 use crate::process::violations::ViolationKind;
-use crate::process::virtual_time::listed_writes::{Baseline, ListedWrites};
 use crate::process::virtual_time::checks::{CheckFailure, Outlook};
-use crate::process::erased_workload::Grace;
+use crate::process::virtual_time::listed_writes::{Baseline, ListedWrites};
 use crate::process::{Body, lock};
 use crate::workload::{Entry, Outcome, Phase, Problem, Reason};
 
@@ -50,7 +50,11 @@ pub(super) struct Mismatch {
 pub(super) enum Objection {
     Mismatch(Mismatch),
     /// The check may have misread a right answer. `advice` says what to write in its line of the file.
-    Unclear { text: String, advice: String, outlook: Outlook },
+    Unclear {
+        text: String,
+        advice: String,
+        outlook: Outlook,
+    },
 }
 
 impl Servers {
@@ -114,7 +118,8 @@ impl Servers {
                     problem,
                     identity: printable(name),
                     cited: Vec::new(),
-                    nodes: Vec::new(), outlook,
+                    nodes: Vec::new(),
+                    outlook,
                 })
             }
         }
@@ -171,7 +176,7 @@ impl Servers {
         };
         let writes = self.list_own_writes(name, check, history, &is_due);
 
-        let (writes, outputs, has_faults) = (&writes[..], &listing.pages()[..], !self.faults.is_empty());
+        let (writes, outputs, has_faults) = (&writes[..], &listing.pages()[..], self.has_faults());
         let objection = if matches!(check.demand, Demand::OnceIn { .. }) {
             let may_have_more_pages =
                 listing.parts.iter().all(|part| part.read.is_some() && part.pages.len() == 1);
@@ -227,6 +232,10 @@ impl Servers {
         }
     }
 
+    fn has_faults(&self) -> bool {
+        !self.faults.is_empty() || self.has_unlisted_faults
+    }
+
     /// Returns the writes that a check looks for.
     fn list_own_writes(
         &self,
@@ -248,7 +257,7 @@ impl Servers {
         let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
         let pages = listing.pages();
         let missed = finder.count_listed(&pages, None);
-        let has_enough = self.faults.is_empty() || missed.len() >= MIN_MISSED_IDS;
+        let has_enough = !self.has_faults() || missed.len() >= MIN_MISSED_IDS;
         if !has_enough || !finder.count_listed(&pages, Some(ids)).is_empty() {
             return None;
         }
@@ -257,7 +266,7 @@ impl Servers {
         Some(Objection::Unclear {
             text: format!("`{ids}` selects no id in {}: {}", listing.name, shorten(&to_one_line(page))),
             advice: format!("correct `ids`, as in ids = '{}'", Places::find(id, &pages).suggest()),
-outlook: Outlook::Final,
+            outlook: Outlook::Final,
         })
     }
 

@@ -47,7 +47,8 @@ impl Registers<'_> {
             return Some(Objection::Unclear {
                 text: format!("`{}` has no key that {} asks for", shorten(&writes[0].kind), self.listing),
                 advice: "add a check that lists those writes, or name the writes of this one with `of`"
-                    .to_owned(), outlook: Outlook::Final,
+                    .to_owned(),
+                outlook: Outlook::Final,
             });
         };
         let ids = IndexSet::from_iter(writes.iter().map(|write| write.id.as_str()));
@@ -63,10 +64,19 @@ impl Registers<'_> {
             let text = format!("{place} has both {} and {}", shorten(first), shorten(second));
             if self.check.layout.ids.is_none() {
                 let advice = "name the place of the present value, as in ids = \"$.value\", or use `once_in` for a list";
-                return Some(Objection::Unclear { text, advice: advice.to_owned(), outlook: Outlook::Lagging });
+                return Some(Objection::Unclear {
+                    text,
+                    advice: advice.to_owned(),
+                    outlook: Outlook::Lagging,
+                });
             }
             let cited = vec![find_write(first).position, find_write(second).position];
-            return Some(Objection::Mismatch(Mismatch { text, identity: "key has two values", cited, outlook: Outlook::Lagging }));
+            return Some(Objection::Mismatch(Mismatch {
+                text,
+                identity: "key has two values",
+                cited,
+                outlook: Outlook::Lagging,
+            }));
         }
 
         let intern = |id: &str| ids.get_index_of(id).map(|index| index as u32);

@@ -41,7 +41,10 @@ pub(crate) struct ListedWrites(pub(crate) IndexMap<String, IndexSet<String>>);
 
 impl ListedWrites {
     pub(super) fn is_complete(&self, deployment: &Deployment) -> bool {
-        deployment.checks.iter().all(|(name, check)| !check.demand.is_about_writes() || self.0.contains_key(name))
+        deployment
+            .checks
+            .iter()
+            .all(|(name, check)| !check.demand.is_about_writes() || self.0.contains_key(name))
     }
 
     /// Returns whether the check with this name looks for the writes of a type. If no check lists them, all do.
@@ -58,7 +61,8 @@ impl ListedWrites {
             return self.0.get(name).is_some_and(|kinds| kinds.contains(kind));
         }
 
-        let mut open = Vec::from_iter(deployment.checks.iter().filter(|(_, check)| check.demand.is_about_writes()));
+        let mut open =
+            Vec::from_iter(deployment.checks.iter().filter(|(_, check)| check.demand.is_about_writes()));
         if open.iter().any(|(_, check)| check.of() == Some(kind)) {
             return false;
         }

@@ -130,7 +130,9 @@ fn list_requests(
 /// Fails if a `once_in` has nothing to look for in a load that is shorter than was asked. A run would take that for a shrunk one, and only warn.
 fn require_writes(deployment: &Deployment, requests: &[Raw]) -> Result<(), PreparationError> {
     for (name, check) in &deployment.checks {
-        if check.demand.is_about_writes() && !requests.iter().any(|request| has_written_id(&request.0, check.of())) {
+        if check.demand.is_about_writes()
+            && !requests.iter().any(|request| has_written_id(&request.0, check.of()))
+        {
             let text = format!(
                 "clients.requests printed no write with an `id` that the check {name} could look for; add that field as a text, or correct `of`"
             );

@@ -204,7 +204,8 @@ impl SingleRun<'_> {
     ) -> Option<T> {
         let is_abandoned = self.extras.steering.and_then(|steering| steering.is_abandoned.clone());
         let steering = Steering { is_abandoned, ..Steering::default() };
-        let extras = Extras { steering: Some(&steering), baseline: self.extras.baseline, ..Extras::default() };
+        let extras =
+            Extras { steering: Some(&steering), baseline: self.extras.baseline, ..Extras::default() };
         let other = SingleRun { scenario, extras, ..*self };
         let (mut sim, mut run) = other.simulate(other.begin(), None, None);
 

@@ -1,6 +1,6 @@
 //! Logins, flows and `latest_in`. tests/fixtures/notes_server.py explains the modes.
 
-use super::{SHORT, assert_says, read_saved, run};
+use super::{assert_says, read_saved, run};
 use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 const PASSWORD: &str = r#"--env 'PASSWORD=open "sesame" & co'"#;
@@ -37,8 +37,10 @@ pub(super) fn notes(rest: &str) -> Option<Workspace> {
         return None;
     }
     let workspace = Workspace::with_quick_json("server.py", include_str!("../../fixtures/notes_server.py"));
-    let role = "[roles.web]\nrun = 'exec python3 -S server.py'";
-    workspace.write("rumormill.toml", format!("{SHORT}{role}\n[clients]\nhttp = 80\n{}", rest.trim_start()));
+    let times = "name = 'demo'\ntime_limit = '2s'\nsettle = '1s'\npatience = '20s'";
+    let role = "roles.web.run = 'exec python3 -S server.py'";
+    workspace
+        .write("rumormill.toml", format!("{times}\n{role}\n[clients]\nhttp = 80\n{}", rest.trim_start()));
     Some(workspace)
 }
 
@@ -119,14 +121,14 @@ fn a_flow_shrinks_to_its_beginning_and_its_saved_failure_needs_no_kept_value() {
 fn no_file_has_a_password_or_a_token() {
     for (login, mode) in [(TOKEN, "token"), (FORM, "form")] {
         let Some(workspace) = notes(&format!("{login}{EVERYTHING}")) else { return };
-        let command = "test --nemesis kill --nemesis-interval 0.3 --nemesis-delay 1 --trace out.jsonl --html out.html --save out.json";
+        let command = "test --nemesis kill --nemesis-interval 0.3 --nemesis-delay 1 --trace out.jsonl --html out.html --save out.json --junit out.xml";
         assert_says(
             &run(&workspace, &format!("{command} --env MODE='{mode} forgets-deletes' {PASSWORD}")),
             1,
             &[],
         );
         assert!(workspace.read("out.jsonl").contains("new session ***"));
-        for name in ["out.jsonl", "out.html", "out.json"] {
+        for name in ["out.jsonl", "out.html", "out.json", "out.xml"] {
             let text = workspace.read(name);
             assert!(!text.contains("sesame") && !text.contains("secret/"), "{name}");
         }
@@ -215,7 +217,11 @@ fn a_mistake_in_a_template_gets_its_line_the_response_and_advice() {
             ["closed the connection", ":7: clients.http: this happens if the port speaks TLS"],
         ),
     ] {
-        let Some(workspace) = notes(&format!("{login}{EVERYTHING}").replace(old, new)) else { return };
+        let Some(workspace) =
+            notes(&format!("{login}{EVERYTHING}").replace(old, new).replace("= 15", "= 25"))
+        else {
+            return;
+        };
         assert_says(&test(&workspace, mode), 2, &words);
     }
 }

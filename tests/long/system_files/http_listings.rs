@@ -69,7 +69,7 @@ fn a_compressed_listing_is_decoded_or_not_judged() {
 #[test]
 fn equal_compares_the_responses_of_replicas() {
     let Some(workspace) = with_check("on = 'web', run = 'GET /list/node', equal = true") else { return };
-    replace_in_file(&workspace, "[clients]", "count = 2\n[clients]");
+    replace_in_file(&workspace, "[clients]", "roles.web.count = 2\n[clients]");
     let words = "the replicas differ: `GET /list/node` has `web0` on web0, but `web1` on web1";
     assert_says(&test(&workspace, ""), 1, &[words]);
     replace_in_file(&workspace, "on = 'web', run = 'GET /list/node'", "run = 'GET /users'");

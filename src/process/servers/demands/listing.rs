@@ -165,7 +165,8 @@ impl Listing {
         };
         Some(Objection::Unclear {
             text: format!("the response to {} {words}", self.name),
-            advice: advice.to_owned(), outlook: Outlook::Final,
+            advice: advice.to_owned(),
+            outlook: Outlook::Final,
         })
     }
 
@@ -187,7 +188,8 @@ impl Listing {
             text: format!("{} has {}{place}, but should have {}", self.name, quote(&lines), quote(&expected)),
             // A smaller run may print nothing only because it has no data.
             identity: if lines.is_empty() { "no output" } else { "wrong output" },
-            cited: Vec::from_iter(part.read), outlook: Outlook::Open,
+            cited: Vec::from_iter(part.read),
+            outlook: Outlook::Open,
         })
     }
 
@@ -214,7 +216,10 @@ impl Listing {
             quote(&their_text)
         );
         let cited = ours.read.into_iter().chain(theirs.read).collect();
-        Some((Mismatch { text, identity: "the replicas differ", cited, outlook: Outlook::Open }, vec![first, second]))
+        Some((
+            Mismatch { text, identity: "the replicas differ", cited, outlook: Outlook::Open },
+            vec![first, second],
+        ))
     }
 }
 
