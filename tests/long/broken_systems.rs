@@ -54,12 +54,17 @@ const BEHAVIOURS: &[(&str, Nature)] = &[
 const OWN_LOAD: &str = "requests = './system load'\n[checks]\nkept = './system check'";
 const LOAD_WITHOUT_FINAL_WRITE: &str = "requests = './system short-load'\n[checks]\nkept = './system check'";
 const HTTP_LOAD: &str = "http = 7000\ntimeout = '300ms'\nsend = ['POST /set $ID', 'GET /set']\n[checks]\nkept.once_in = 'GET /set'";
+const FLOW_LOAD: &str = "http = 7000\ntimeout = '300ms'\n\
+    login = [{ send = 'POST /login', keep.SESSION = 'header:Session' }]\nheaders.Session = '$SESSION'\n\
+    send = [[{ send = 'POST /set $ID', keep.URL = 'header:Location' }, 'GET $URL']]\n\
+    [checks]\nkept.once_in = 'GET /set'";
 
 /// The ends of the system file.
 const LOADS: &[&str] = &[
     OWN_LOAD,
     LOAD_WITHOUT_FINAL_WRITE,
     HTTP_LOAD,
+    FLOW_LOAD,
     "workload = 'g-set'",
     "workload = 'lin-kv'",
     "workload = 'unique-ids'",
@@ -199,12 +204,22 @@ fn no_broken_system_gets_a_clean_pass() {
 
 #[test]
 fn the_built_in_client_gives_each_behaviour_its_verdict() {
+    assert_verdicts_with(HTTP_LOAD);
+}
+
+#[test]
+fn a_flow_behind_a_login_gives_each_behaviour_its_verdict() {
+    assert_verdicts_with(FLOW_LOAD);
+}
+
+/// Runs one cell of each behaviour with a load.
+fn assert_verdicts_with(load: &str) {
     let mut stream = Key::new(0, "http").stream();
     let mut wrong_reports = Vec::new();
     for (behaviour, nature) in BEHAVIOURS {
         let mut cells = list_cells(behaviour, *nature);
         // The other tests draw from all cells. These are the cheap ones.
-        cells.retain(|cell| cell.load == HTTP_LOAD && cell.node_count <= 2 && cell.command == COMMANDS[0]);
+        cells.retain(|cell| cell.load == load && cell.node_count <= 2 && cell.command == COMMANDS[0]);
         wrong_reports
             .extend(cells[stream.below(cells.len() as u64) as usize].find_wrong_report(stream.below(1000)));
     }
