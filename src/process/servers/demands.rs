@@ -320,7 +320,11 @@ fn record_listing(
     }
     let writes = list_writes(history, check.of(), &|_| true);
     let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
-    let counts = finder.count_listed(&listing.pages(), check.layout.ids.as_ref());
+    let mut counts = finder.count_listed(&listing.pages(), check.layout.ids.as_ref());
+    if counts.is_empty() {
+        // A wrong `ids` is an error of this check, and must not hand its writes to another.
+        counts = finder.count_listed(&listing.pages(), None);
+    }
     let found = writes.iter().filter(|write| counts.contains_key(&*write.id));
     listed.0.entry(name.to_owned()).or_default().extend(found.map(|write| write.kind.clone()));
     if counts.is_empty() {
