@@ -34,7 +34,7 @@ pub(super) fn format_fingerprint(names: &BTreeSet<String>) -> String {
     format!("{FINGERPRINT_MARK}{:08x}", fingerprint(names))
 }
 
-/// Says how the environment differs from that of the saved run, if the run differs, too. `names` are inherited now.
+/// Says what in its surroundings may explain that a run differs from the saved one. `names` are inherited now.
 pub(crate) fn describe_difference(
     saved: &SavedProgram,
     names: &BTreeSet<String>,
@@ -45,13 +45,21 @@ pub(crate) fn describe_difference(
         .digest
         .as_ref()
         .filter(|digest| expect.engine == Some(ENGINE) && **digest != summary.digest.to_string())?;
+    let sees_real_folder = saved.system.is_none() && (saved.disk.is_none() || saved.client.is_some());
+    let folder = sees_real_folder.then(|| {
+        "another folder may be the cause, because a program without a simulated disk sees its real path"
+            .to_owned()
+    });
+    let cause = describe_variables(saved, names).or(folder)?;
+    Some(format!("this is not the saved run. If the program is unchanged, {cause}"))
+}
+
+fn describe_variables(saved: &SavedProgram, names: &BTreeSet<String>) -> Option<String> {
     let saved = parse_fingerprint(saved.variables.as_ref()?)?;
     let difference = Some(saved ^ fingerprint(names)).filter(|difference| *difference != 0)?;
     let advice = match names.iter().find(|name| fingerprint([name]) == difference) {
         Some(name) => format!("`env -u {}` before the command removes the new one", shell_word(name)),
         None => "a failure that is found with --clean-env repeats in every shell".to_owned(),
     };
-    Some(format!(
-        "this is not the saved run. If the program is unchanged, other environment variables may be the cause: {advice}"
-    ))
+    Some(format!("other environment variables may be the cause: {advice}"))
 }

@@ -6,8 +6,12 @@
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
 
 use super::process_handle::Environment;
+
+/// Returns where a program sees a path of the machine, or `None` if that is the path itself.
+type PathMap<'a> = &'a dyn Fn(&Path) -> Option<PathBuf>;
 
 /// Names of the variables that are removed. A `*` at the end stands for any text.
 ///
@@ -72,11 +76,16 @@ impl ChosenVariables {
 
     /// Returns all variables of a program. Those of the simulator, `own`, replace inherited ones.
     pub(super) fn environment(&self, own: &[(&str, &str)]) -> Environment {
+        self.environment_with_paths(own, &|_| None)
+    }
+
+    /// Like [`environment`](Self::environment), for a program that sees some paths elsewhere. `to_shown` converts those.
+    pub(super) fn environment_with_paths(&self, own: &[(&str, &str)], to_shown: PathMap<'_>) -> Environment {
         let to_owned = |(name, value): &(&str, &str)| (OsString::from(name), OsString::from(value));
         let mut variables: Environment = FIXED_VARIABLES.iter().map(to_owned).collect();
-        variables.extend(self.list_inherited());
+        variables.extend(self.list_inherited().map(|(name, value)| (name, convert_paths(&value, to_shown))));
         if self.is_clean {
-            variables.extend(padded_folders());
+            variables.extend(padded_folders(to_shown));
         }
         variables.extend(own.iter().map(to_owned));
         if self.has_shell {
@@ -91,10 +100,21 @@ impl ChosenVariables {
     }
 }
 
+/// Converts each path in a value that is one, or a list of them as in `PATH`.
+fn convert_paths(value: &OsStr, to_shown: PathMap<'_>) -> OsString {
+    let convert = |path: PathBuf| match to_shown(&path) {
+        // A program may append a name to such a value.
+        Some(shown) if path.as_os_str().as_encoded_bytes().ends_with(b"/") => shown.join(""),
+        Some(shown) => shown,
+        None => path,
+    };
+    std::env::join_paths(std::env::split_paths(value).map(convert)).unwrap_or_else(|_| value.to_owned())
+}
+
 /// Returns `PATH` and `HOME` with their meaning, but with slashes at the end, so that their lengths are the same for most users.
-fn padded_folders() -> [(OsString, OsString); 2] {
+fn padded_folders(to_shown: PathMap<'_>) -> [(OsString, OsString); 2] {
     let pad = |name: &str, default: &str, suffix: &str, alignment: usize| {
-        let mut value = std::env::var_os(name).unwrap_or_else(|| default.into());
+        let mut value = convert_paths(&std::env::var_os(name).unwrap_or_else(|| default.into()), to_shown);
         value.push(suffix);
         (name.into(), with_slashes(value, alignment))
     };

@@ -6,6 +6,7 @@ mod checks;
 mod connections;
 mod errors;
 mod faults;
+mod folders;
 mod http;
 mod http_flows;
 mod http_listings;

@@ -50,6 +50,11 @@ impl Mount {
         lock(&self.disk).start_folder()
     }
 
+    /// Returns the path at which programs see a file of the project, or `None` for any other path.
+    pub fn to_fixed_path(&self, path: &Path) -> Option<PathBuf> {
+        lock(&self.disk).to_fixed(path)
+    }
+
     /// Returns the real folders below which the node can change files, if it cannot do so everywhere.
     pub fn list_writable_folders(&self) -> Vec<PathBuf> {
         lock(&self.disk).list_writable_folders()

@@ -31,6 +31,7 @@ mod lower_layer;
 mod operations;
 mod paths;
 mod power_loss;
+mod project_path;
 mod real_folder;
 mod resolver;
 mod stand_ins;

@@ -58,6 +58,13 @@ pub(crate) fn to_path(bytes: &[u8]) -> &Path {
     Path::new(OsStr::from_bytes(bytes))
 }
 
+/// Pads an absolute path to a length that is the same in most folders. The kernel copies the path of a program to its stack.
+fn with_leading_slashes(path: Vec<u8>) -> Vec<u8> {
+    const ALIGNMENT_BYTES: usize = 256;
+    let padding = path.len().next_multiple_of(ALIGNMENT_BYTES) - path.len();
+    [vec![b'/'; padding], path].concat()
+}
+
 fn list_replacements(targets: &[Target]) -> Vec<Replacement> {
     let redirected = targets.iter().filter(|target| target.place.is_redirected);
     redirected.map(|target| (target.argument.index, target.real_text())).collect()
@@ -373,7 +380,8 @@ impl DiskCall<'_, '_> {
         if let Err(error) = target.metadata() {
             return Some(fail(to_errno(error)));
         }
-        let (index, real) = (target.argument.index, target.real_text());
+        let index = target.argument.index;
+        let real = with_leading_slashes(target.real_text());
         let given = self.caller.memory().read_string(target.argument.address)?;
         let Ok((call, stack)) = self.caller.place_on_stack(self.caller.call, &[(index, real.clone())]) else {
             return Some(fail(libc::EFAULT));

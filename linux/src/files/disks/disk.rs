@@ -25,6 +25,7 @@ use super::log_text::LogText;
 use super::lower_layer::{FIRST_REVEALED_INODE, LowerLayer};
 use super::operations::Operation;
 use super::paths::{DATA, HOST, SHARED_MEMORY, TEMPORARY};
+use super::project_path::ProjectPath;
 use super::real_folder::RealFolder;
 use super::stand_ins::StandIns;
 use super::syncs::Syncs;
@@ -55,8 +56,7 @@ pub(crate) struct Disk {
     /// The key for the order in which folders list their entries.
     pub(super) listing_key: Key,
     pub(super) real: RealFolder,
-    /// The working directory of the simulator.
-    pub(super) working_folder: PathBuf,
+    pub(super) project: ProjectPath,
     /// The wall clock of the process that makes the current call, in nanoseconds.
     pub(crate) now: u64,
     /// The time of all that has not changed during the run.
@@ -116,7 +116,7 @@ impl Disk {
             private_paths: options.private_paths.clone(),
             listing_key: Key::new(incarnation.seed, "listing").with(u64::from(incarnation.node.0)),
             real: RealFolder::create()?,
-            working_folder: options.working_folder.clone(),
+            project: ProjectPath::new(&options.working_folder),
             now: start_time,
             start_time,
             by_real_number: IndexMap::default(),

@@ -117,7 +117,7 @@ impl Disk {
         let mut folder = self.root().join(HOST);
         let inode = self.inode(fs::metadata(&folder)?.ino());
         self.lower.add_folder(inode, PathBuf::from("/"));
-        for name in self.working_folder.clone().iter().skip(1) {
+        for name in self.project.real().to_owned().iter().skip(1) {
             // A process that drops its privileges keeps its working directory, even if it may not enter the folders above.
             fs::set_permissions(&folder, Permissions::from_mode(fs::metadata(&folder)?.mode() | 0o111))?;
             self.reveal(&folder, name)?;
@@ -150,7 +150,8 @@ impl Disk {
     /// Creates what stands for a file or folder of the machine at this real path, and returns its number.
     fn create_entry(&mut self, path: &Path, original: PathBuf, metadata: &Metadata) -> io::Result<Inode> {
         let replaced = self.stand_ins.to_machine_path(&original);
-        let hash = hash_of(&replaced.as_ref().unwrap_or(&original).as_os_str().as_encoded_bytes()) >> 2;
+        let shown = replaced.clone().or_else(|| self.project.to_fixed(&original));
+        let hash = hash_of(&shown.as_ref().unwrap_or(&original).as_os_str().as_encoded_bytes()) >> 2;
         let mut inode = FIRST_REVEALED_INODE | (hash ^ self.lower.boot_count);
         if replaced.is_some() {
             self.lower.moved.insert(inode);
@@ -247,7 +248,7 @@ impl Disk {
     /// Undoes all changes in a folder of the machine, as a boot does. The working directory stays, because a disk may be mounted there.
     pub(super) fn undo_changes_in(&mut self, original: &str) -> io::Result<()> {
         let host = self.root().join(HOST);
-        let kept = PathBuf::from_iter(host.iter().chain(self.working_folder.iter().skip(1)));
+        let kept = PathBuf::from_iter(host.iter().chain(self.project.real().iter().skip(1)));
         // The node may have replaced a folder on the way by a link to the machine.
         let mut pending = Some(host.join(&original[1..]))
             .filter(|folder| folder.canonicalize().is_ok_and(|real| real == *folder));

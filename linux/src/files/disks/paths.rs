@@ -41,10 +41,18 @@ pub(super) fn is_volatile(path: &str) -> bool {
 impl Disk {
     /// Returns the path by which a program reaches the private form of an absolute path of the machine.
     pub(super) fn to_private(&self, path: &Path) -> PathBuf {
+        if let Some(fixed) = self.to_fixed(path) {
+            return fixed;
+        }
         if self.is_all_private() {
             return path.to_owned();
         }
         Path::new(MOUNT_POINT).iter().chain([OsStr::new(HOST)]).chain(path.iter().skip(1)).collect()
+    }
+
+    /// Returns the fixed form of a path of the machine, if it lies in the project and is not one of the listed real paths.
+    pub(crate) fn to_fixed(&self, path: &Path) -> Option<PathBuf> {
+        if self.is_exempt(path) { None } else { self.project.to_fixed(path) }
     }
 
     /// If the private names of a folder of the machine are kept in a folder of the disk, returns that.
@@ -77,7 +85,7 @@ impl Disk {
 
     /// Returns the folder in which the node's processes start, as they see it.
     pub(crate) fn start_folder(&self) -> PathBuf {
-        self.to_private(&self.working_folder)
+        self.to_private(self.project.real())
     }
 
     /// Returns the listed paths whose names belong to this real folder of the disk, by those names. They need not exist.
@@ -108,7 +116,7 @@ impl Disk {
         }
         let Ok(rest) = path.strip_prefix(HOST) else { return path.to_owned() };
         let absolute = Path::new("/").join(rest);
-        absolute.strip_prefix(&self.working_folder).map_or(absolute.clone(), |rest| Path::new(".").join(rest))
+        absolute.strip_prefix(self.project.real()).map_or(absolute.clone(), |rest| Path::new(".").join(rest))
     }
 
     /// Returns a real path of the disk for a report.

@@ -16,6 +16,7 @@ use nix::libc::{EIO, ELOOP, ENOENT, ENOTDIR};
 
 use super::disk::{Disk, Inode};
 use super::paths::{HOST, MOUNT_POINT, SHARED_MEMORY, SHARED_MEMORY_PATH, TEMPORARY};
+use super::project_path::{OUTERMOST, find_distance};
 use crate::PrivatePaths;
 use crate::machine::ids::Ids;
 use crate::machine::proc_files::to_real_path;
@@ -185,11 +186,44 @@ impl Walk<'_> {
         let mut names = rest.split(|byte| *byte == b'/').filter(|name| !name.is_empty()).peekable();
         let has_last_slash = position == Position::Last && text.ends_with(b"/");
         let last = if has_last_slash { Position::BeforeLastSlash } else { position };
-        while let Some(name) = names.next() {
-            self.step(OsStr::from_bytes(name), if names.peek().is_some() { Position::Inner } else { last })?;
+        while let Some(name) = names.next().map(OsStr::from_bytes) {
+            let Some(mut distance) = self.find_on_fixed_path(name) else {
+                self.step(name, if names.peek().is_some() { Position::Inner } else { last })?;
+                continue;
+            };
+            // The plain version enters each folder of the fixed path, which walks down from the root each time.
+            while distance > 0
+                && names
+                    .next_if(|next| find_distance(OsStr::from_bytes(next)) == Some(distance - 1))
+                    .is_some()
+            {
+                distance -= 1;
+            }
+            self.enter_fixed_path(distance)?;
         }
         self.place.has_slash |= text.ends_with(b"/");
         Ok(())
+    }
+
+    /// If a name leads to a folder of the [fixed path](super::project_path) from here, returns its distance from the working directory.
+    fn find_on_fixed_path(&self, name: &OsStr) -> Option<usize> {
+        let distance = find_distance(name)?;
+        let here = &self.place.real;
+        let is_in_parent = if distance == OUTERMOST {
+            here == self.disk.root()
+        } else {
+            let parent = self.disk.project.real_ancestor(distance + 1);
+            here == parent
+                || here.strip_prefix(&self.host).is_ok_and(|rest| Path::new("/").join(rest) == parent)
+        };
+        is_in_parent.then_some(distance)
+    }
+
+    /// Continues in the private form of the folder that lies this far above the working directory.
+    fn enter_fixed_path(&mut self, distance: usize) -> Result<(), Errno> {
+        self.divert(self.host.clone());
+        let folder = self.disk.project.real_ancestor(distance).to_owned();
+        folder.iter().skip(1).try_for_each(|name| self.step(name, Position::Inner))
     }
 
     /// Returns whether a symbolic link at this position is followed.

@@ -187,8 +187,10 @@ impl TracedProcess {
             variables.push(("PWD", folder));
         }
         let held_program = invocation.to_held_program(disk.as_ref());
-        let process = Process::start(&held_program, invocation.variables.environment(&variables))
-            .map_err(NotStarted)?;
+        let environment = invocation
+            .variables
+            .environment_with_paths(&variables, &|path| disk.as_ref()?.to_fixed_path(path));
+        let process = Process::start(&held_program, environment).map_err(NotStarted)?;
         let mut traced_process =
             TracedProcess::attach(process, |pid| Tracer::attach(pid, incarnation, machine, disk))?;
         if invocation.launch == Launch::WithSockets {
