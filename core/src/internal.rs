@@ -33,6 +33,7 @@ pub use crate::run::recovery::{
     check_simulation,
 };
 pub use crate::run::role_names::{show_role_names, with_role_names};
+pub use crate::run::shrink::load::{may_depend_on_load, with_only_requests};
 pub use crate::run::shrink::position::SearchPosition;
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::hang::{Hang, StackDump, Wait};

@@ -29,7 +29,7 @@ mod trial;
 
 use moves::{Moments, list_places, move_fault, with_longer_waits};
 use pauses::Step;
-pub(crate) use trial::{Finding, Trial};
+pub(crate) use trial::{AnsweredRun, Finding, Trial};
 
 /// Least and greatest default number of neighbours. Long runs get fewer: they cost more, and each meets more faults.
 const DEFAULT_COUNTS: (u64, u64) = (30, 200);
@@ -73,6 +73,8 @@ pub(crate) struct Search<'a> {
     pub(crate) run_count: u64,
     /// The neighbours, with their warnings about the nodes that the run of the file lacks.
     pub(crate) tally: Tally,
+    /// The types of a system's own requests that have succeeded in any run.
+    pub(crate) served_types: IndexSet<String>,
     known_warnings: Vec<WarningKind>,
     max_runs: u64,
     deadline: Option<Instant>,
@@ -86,18 +88,17 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// Runs a scenario that lists its requests and faults, and then about `max_runs` neighbours, until one fails.
+    /// Runs about `max_runs` neighbours of a run whose scenario lists its requests and faults, until one fails.
     pub(crate) fn run(
         protocol: &'a dyn Protocol,
-        saved: Scenario,
+        best: Trial,
         max_runs: Option<u64>,
         jobs: usize,
         output: ProgressOutput,
     ) -> Search<'a> {
-        let time_limit = (max_runs.is_none() && saved.system.is_some()).then_some(TIME_FOR_SYSTEM);
+        let time_limit = (max_runs.is_none() && best.scenario.system.is_some()).then_some(TIME_FOR_SYSTEM);
         let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
-        let known = IndexSet::from_iter([stable_hash(&saved)]);
-        let best = Trial::run(protocol, saved);
+        let known = IndexSet::from_iter([stable_hash(&best.scenario)]);
         let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
         let affordable = events / best.summary.counters.events.max(1);
         let max_runs = max_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1));
@@ -106,6 +107,7 @@ impl<'a> Search<'a> {
             jobs,
             as_saved: best.finding,
             known_warnings: list_relevant(&best.summary).iter().map(|warning| warning.kind).collect(),
+            served_types: best.summary.programs.served_types.iter().cloned().collect(),
             best,
             run_count: 0,
             tally: Tally::default(),
@@ -189,6 +191,7 @@ impl<'a> Search<'a> {
                 warning.kind.topic == WarningTopic::Nodes && !self.known_warnings.contains(&warning.kind)
             });
             self.tally.add(&outcome);
+            self.served_types.extend(trial.summary.programs.served_types.iter().cloned());
             if trial.finding > self.best.finding {
                 self.best = trial.clone();
             } else if trial.finding == Finding::Pass {

@@ -5,20 +5,23 @@
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use rumormill_core::internal::{SystemChoices, Timeline};
+use rumormill_core::internal::{SystemChoices, Timeline, add_neighbours};
 
 use super::findings::save::{save_failing_scenario, with_identity};
-use super::neighbours::{Finding, Search, Trial};
+use super::neighbours::{AnsweredRun, Finding, Search, Trial};
 use super::progress::ProgressOutput;
-use super::subject::Subject;
+use super::saved_requests::find_unserved_type;
+use super::subject::{Subject, require_start};
 use super::tally::{RunOutcome, Tally};
-use super::tracing::{self, RecordOptions, TracedRun};
+use super::tracing;
 use crate::base::thread_pool::lock;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
+use crate::packets::new_timeline;
 use crate::run::{Protocol, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
+use crate::sim::Observer;
 use crate::workload::Verdict;
 
 /// A neighbour may have this many times as many events as its file allows, because it may take longer.
@@ -53,43 +56,67 @@ pub(crate) struct Neighbours {
     /// The number of runs that were planned, if there was no time for all.
     pub(crate) unreached_count: Option<u64>,
     pub(crate) tally: Tally,
+    /// A type of request that the failure needs, and that the system no longer serves. `None` if a run has failed.
+    pub(crate) unserved_type: Option<String>,
     /// The file of the neighbour that fails, if one does.
     pub(crate) file: Option<Result<PathBuf, Failure>>,
 }
 
 impl Retester {
     /// Tests the failure with this `name`. `logged` makes its own run, and is the subject's protocol with the user's logs attached.
+    /// `saved_types` are the types of requests that succeeded in the saved run, if the file has them.
     pub(crate) fn retest(
         &self,
         subject: Subject,
         logged: &'static dyn Protocol,
         saved: &Scenario,
+        saved_types: Option<&[String]>,
         name: &str,
     ) -> Result<Retest, Failure> {
         let scenario = Scenario { expect: expect_pass(&saved.expect), ..saved.clone() };
-        let options = RecordOptions { wants_timeline: true, ..RecordOptions::default() };
-        let TracedRun { summary, timeline, .. } = tracing::run(logged, &scenario, options, &self.interrupt)?;
-        if RunOutcome::new(&scenario, &summary).verdict == Verdict::Fail || !has_neighbours(&scenario) {
-            return Ok(Retest { scenario, summary, timeline, neighbours: None });
+        let own = scenario.clone();
+        let (run, timeline) = self.run_interruptible(move || run_as_saved(subject.protocol, logged, &own))?;
+        require_start(&run.summary)?;
+
+        let has_failed = RunOutcome::new(&scenario, &run.summary).verdict == Verdict::Fail && !run.lacks_load;
+        if has_failed || !has_neighbours(&scenario) {
+            return Ok(Retest { scenario, summary: run.summary, timeline, neighbours: None });
         }
-        self.try_neighbours(subject, scenario, name)
+        self.try_neighbours(subject, scenario, run, saved_types.map(<[String]>::to_vec), name)
     }
 
-    fn try_neighbours(&self, subject: Subject, saved: Scenario, name: &str) -> Result<Retest, Failure> {
+    fn run_interruptible<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Failure> {
+        self.interrupt.run_interruptible(work)?.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))
+    }
+
+    fn try_neighbours(
+        &self,
+        subject: Subject,
+        saved: Scenario,
+        run: AnsweredRun,
+        saved_types: Option<Vec<String>>,
+        name: &str,
+    ) -> Result<Retest, Failure> {
         // Bounds, and a limit of events, were written for one timing.
         let max_events = saved.max_events.saturating_mul(EVENTS_FACTOR);
         let saved = Scenario { expect: Expect::default(), max_events, ..saved };
         let protocol = subject.protocol;
         let Retester { max_neighbours, jobs, progress, .. } = *self;
-        let search = move || {
-            let search = Search::run(protocol, explicit(protocol, &saved), max_neighbours, jobs, progress);
+        let (search, timeline, unserved_type) = self.run_interruptible(move || {
+            let saved = explicit(protocol, &saved);
+            let first = Trial::new(protocol, saved.clone(), run);
+            let search = Search::run(protocol, first, max_neighbours, jobs, progress);
             let Trial { scenario, summary, finding, .. } = &search.best;
-            let timeline =
-                (*finding == Finding::Fail).then(|| tracing::record_timeline(protocol, scenario, summary));
-            (search, timeline.flatten())
-        };
-        let found = self.interrupt.run_interruptible(search)?;
-        let (search, timeline) = found.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))?;
+            if *finding == Finding::Fail {
+                let timeline = tracing::record_timeline(protocol, scenario, summary);
+                return (search, timeline, None);
+            }
+            let served = search.served_types.clone();
+            (search, None, find_unserved_type(protocol, &saved, saved_types.as_deref(), served))
+        })?;
         let unreached_count = search.find_unreached_count();
         let Search { best, as_saved, run_count, tally, .. } = search;
 
@@ -108,7 +135,15 @@ impl Retester {
             scenario,
             summary,
             timeline,
-            neighbours: Some(Neighbours { finding, as_saved, run_count, unreached_count, tally, file }),
+            neighbours: Some(Neighbours {
+                finding,
+                as_saved,
+                run_count,
+                unreached_count,
+                tally,
+                unserved_type,
+                file,
+            }),
         })
     }
 }
@@ -124,6 +159,29 @@ impl Retest {
         }
         (self.summary.fingerprint(&self.scenario)? != identity).then_some(identity)
     }
+}
+
+/// Runs a saved failure with its own timing. If it fails, also returns the events for its diagram.
+fn run_as_saved(
+    protocol: &dyn Protocol,
+    logged: &dyn Protocol,
+    scenario: &Scenario,
+) -> (AnsweredRun, Option<Timeline>) {
+    // Repeating a run of a program takes long. A built-in protocol is faster without a timeline, and most runs pass.
+    let mut timeline = scenario.program.is_some().then(new_timeline);
+    let observer = timeline.as_mut().map(|timeline| timeline as &mut dyn Observer);
+    let run = AnsweredRun::run(protocol, logged, scenario, observer);
+    if run.summary.verdict != Verdict::Fail || run.lacks_load || require_start(&run.summary).is_err() {
+        return (run, None);
+    }
+
+    if !timeline.as_ref().is_some_and(Timeline::is_complete) {
+        timeline = tracing::record_events(protocol, scenario, &run.summary).or(timeline);
+    }
+    if let Some(timeline) = &mut timeline {
+        add_neighbours(protocol, scenario, &run.summary, timeline);
+    }
+    (run, timeline)
 }
 
 /// Returns whether other timing can matter. A scenario without faults that draws its requests was not saved for its timing.

@@ -10,6 +10,8 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::deployment::REQUESTS;
+use crate::run::Protocol;
+use crate::run::shrink::without_faults;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, Raw};
 use crate::sim::{Observer, TraceEvent};
@@ -68,6 +70,36 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
         changes.push("the load has other final requests than the file, so it sends those".to_owned());
     }
     changes
+}
+
+/// Returns a type of request that a saved failure needs, and that succeeds neither in a run that has passed nor without faults.
+///
+/// `saved_types` have succeeded in the failing run, if that is known. `served` have succeeded now.
+pub(crate) fn find_unserved_type(
+    protocol: &dyn Protocol,
+    saved: &Scenario,
+    saved_types: Option<&[String]>,
+    mut served: IndexSet<String>,
+) -> Option<String> {
+    if saved.workload.name != REQUESTS {
+        return None;
+    }
+    let listed: IndexSet<String> = list_shapes(saved).into_iter().map(|shape| shape.name).collect();
+    // A fix may reject the very request that has crashed a server. But if a fault has hit the only request, that one is still needed.
+    let needs_a_success = saved_types.is_none() || !saved.faults.is_empty();
+    let find = |served: &IndexSet<String>| {
+        let mut needed = saved_types.into_iter().flatten().filter(|name| listed.contains(*name));
+        let lost = needed.find(|name| !served.contains(*name));
+        if lost.is_none() && needs_a_success && served.is_empty() {
+            listed.first().cloned()
+        } else {
+            lost.cloned()
+        }
+    };
+
+    find(&served)?;
+    served.extend(protocol.run_without_digest(&without_faults(saved)).programs.served_types);
+    find(&served)
 }
 
 /// Returns the scenario with the requests that the load prints today, or `None` if there is no such load.

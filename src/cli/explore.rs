@@ -184,7 +184,12 @@ pub(super) fn explore(
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
-    let protocols = &*args.run.external.storing_runs_in(args.out.as_deref()).apply_to(protocols)?;
+    let protocols = &*args
+        .run
+        .external
+        .for_scenario(&args.run.scenario)
+        .storing_runs_in(args.out.as_deref())
+        .apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
     reserved.push(loaded.reserved_file());

@@ -309,6 +309,11 @@ fn load_with<'a>(
     {
         system_file::add_defaults(&mut document, deployment);
     }
+    if let Some(deployment) = file {
+        for change in system_file::follow_longer_limits(&mut document, deployment) {
+            named_file::print_once(format!("note: {name}: {change}"));
+        }
+    }
     for assignment in &overrides.set {
         let is_malformed =
             assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty));

@@ -18,6 +18,7 @@ use crate::scenario::Date;
 
 mod disk;
 mod environment;
+mod saved_settings;
 #[cfg(unix)]
 mod start;
 #[cfg(unix)]
@@ -26,6 +27,7 @@ pub(super) mod start_errors;
 use disk::DiskArgs;
 pub(super) use disk::read_size;
 use environment::EnvironmentArgs;
+pub(super) use saved_settings::{SavedSettings, list_missing_options};
 
 /// How a command line names a program. Errors and their advice use the same form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

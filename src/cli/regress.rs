@@ -15,12 +15,13 @@ use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
-use super::program::{ExternalProgramArgs, format_options};
+use super::program::{ExternalProgramArgs, SavedSettings, format_options, list_missing_options};
 use super::progress::progress_output;
 use super::system_file::{HERE, needs_system_file};
 use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, update_to_system_file};
-use super::{CliResult, Failure, print, shell_word};
+use super::{CliResult, Failure, print, shell_word, shell_words};
 use crate::base::text::file_names::{from_os, to_path};
+use crate::base::text::printable;
 use crate::base::thread_pool::core_count;
 use crate::campaign::findings::save::sanitize_file_name;
 use crate::campaign::neighbours::Finding;
@@ -140,7 +141,7 @@ impl FileResult {
 
     /// Adds what the neighbours have shown. Returns the rows that follow the command in the report of one that fails.
     fn add_neighbours(&mut self, neighbours: &Neighbours, loaded: &LoadedScenario<'_>) -> Vec<Row> {
-        let Neighbours { finding, as_saved, run_count, unreached_count, tally, file } = neighbours;
+        let Neighbours { finding, as_saved, run_count, unreached_count, tally, file, .. } = neighbours;
         self.neighbour_count = *run_count;
         if *finding == Finding::Pass {
             for warning in &tally.warnings {
@@ -186,11 +187,29 @@ impl FileResult {
     }
 }
 
+struct StartedProgram<'a> {
+    settings: SavedSettings,
+    /// The registry with the program, or why it cannot be started.
+    protocols: Result<Cow<'a, Protocols>, Failure>,
+}
+
+fn start_programs<'a>(built_in: &'a Protocols, args: &Args, files: &[FoundFile]) -> Vec<StartedProgram<'a>> {
+    let mut programs: Vec<StartedProgram<'a>> = Vec::new();
+    for file in files {
+        let settings = SavedSettings::of_scenario(&file.name);
+        if programs.iter().all(|program| program.settings != settings) {
+            let protocols = args.external.with_saved(&settings).apply_to(built_in);
+            programs.push(StartedProgram { settings, protocols });
+        }
+    }
+    programs
+}
+
 /// What the runs of all files share.
 struct Regression<'a> {
     built_in: &'a Protocols,
-    /// The registry with the program of the command line, or why it cannot be started. `None` if there is no program.
-    with_program: Option<Result<Cow<'a, Protocols>, Failure>>,
+    /// The program of the command line, once for each of the settings that files have. It is empty if there is no program.
+    programs: Vec<StartedProgram<'a>>,
     /// Whether that program is the system file of the working directory, which no option names.
     has_default_system: bool,
     retester: Retester,
@@ -220,7 +239,7 @@ fn run_files(
     let has_program = args.external.is_given();
     let regression = Regression {
         built_in,
-        with_program: has_program.then(|| args.external.apply_to(built_in)),
+        programs: if has_program { start_programs(built_in, args, files) } else { Vec::new() },
         has_default_system: args.external.system.as_deref() == Some(Path::new(HERE)),
         retester: Retester {
             max_neighbours: args.neighbours,
@@ -284,7 +303,9 @@ impl Regression<'_> {
     /// Loads a file with the nodes that it is to test.
     fn load(&self, name: &str) -> Result<LoadedScenario<'_>, Failure> {
         let as_written = load::load(self.built_in, name, &Overrides::default());
-        let loaded = match (&self.with_program, as_written) {
+        let settings = SavedSettings::of_scenario(name);
+        let program = self.programs.iter().find(|program| program.settings == settings);
+        let loaded = match (program.map(|program| &program.protocols), as_written) {
             (_, Ok(loaded)) if is_saved_from_protocol(&loaded) => loaded,
             (None, as_written) => as_written?,
             // Nobody has asked for the system file of the folder to run other scenarios than its own.
@@ -318,7 +339,8 @@ impl Regression<'_> {
         let stem = sanitize_file_name(&path.file_stem().unwrap_or_default().to_string_lossy());
         let logs = self.logs.with_label(name, &format!("{}-{stem}", index + 1));
         let protocol = logs.attach(loaded.protocol(), LoggedRuns::OneSeed);
-        let retest = self.retester.retest(loaded.subject(), protocol, &loaded.scenario, &stem)?;
+        let served = loaded.saved_system.as_ref().and_then(|saved| saved.served.as_deref());
+        let retest = self.retester.retest(loaded.subject(), protocol, &loaded.scenario, served, &stem)?;
 
         let mut result = FileResult {
             subject: Some(loaded.scenario.protocol_or_program().to_owned()),
@@ -342,8 +364,13 @@ impl Regression<'_> {
             }
         };
         let report = Report::new(&retest.scenario, &retest.summary, Overridden::Yes, "");
-        match explain_untested(&retest) {
-            Some(reason) => result.set_unknown(reason),
+        let has_passed = report.outcome() == Verdict::Pass;
+        match has_passed
+            .then(|| explain_missing_options(&loaded))
+            .flatten()
+            .or_else(|| explain_untested(&retest))
+        {
+            Some(reason) => result.set_unknown(&reason),
             None => self.judge(&mut result, &report, retest.timeline.as_ref(), rows),
         }
         result.case.file = Some(name.clone());
@@ -383,7 +410,7 @@ impl Regression<'_> {
     fn describe_other_nodes(&self, loaded: &LoadedScenario<'_>) -> Option<String> {
         if loaded.scenario.program.is_none() {
             let protocol = &loaded.scenario.protocol.name;
-            return self.with_program.as_ref().filter(|_| !self.has_default_system).map(|_| {
+            return (!self.programs.is_empty() && !self.has_default_system).then(|| {
                 format!("it has run the built-in {protocol}; remove its key `protocol` to run your program")
             });
         }
@@ -422,13 +449,34 @@ fn lacks_simulation(saved: &SavedProgram, given: &SavedProgram) -> bool {
             || (saved.disk.is_some() && model(saved) != model(given)))
 }
 
+/// Says so if a failure of a system file has run without options that its bug may need.
+fn explain_missing_options(loaded: &LoadedScenario<'_>) -> Option<String> {
+    let subject = loaded.subject();
+    let words =
+        list_missing_options(loaded.saved_program.as_ref()?, subject.options()?, subject.system_file()?);
+    (!words.is_empty()).then(|| {
+        let options = printable(&shell_words(&words));
+        format!("it was saved from a run with {options}; add that to the command, with the same value or a new one")
+    })
+}
+
 /// Says why no run has tested the bug, if the judge has a verdict nevertheless.
-fn explain_untested(retest: &Retest) -> Option<&'static str> {
-    match retest.neighbours.as_ref()?.finding {
-        Finding::Pass | Finding::Fail => None,
-        Finding::NoVerdict if retest.summary.verdict == Verdict::Unknown => None,
-        Finding::NoVerdict => Some("wipes destroyed every copy of a value"),
-        Finding::NoEffect => Some("none of its faults took effect"),
-        Finding::NoAnswer => Some("no request was answered after its last fault"),
+fn explain_untested(retest: &Retest) -> Option<String> {
+    let neighbours = retest.neighbours.as_ref()?;
+    if let Some(name) = &neighbours.unserved_type {
+        let requests =
+            if name.is_empty() { "requests".to_owned() } else { format!("requests `{}`", printable(name)) };
+        return Some(format!("none of its {requests} succeeds now, even without faults"));
     }
+    let reason = match neighbours.finding {
+        Finding::Pass | Finding::Fail => return None,
+        Finding::NoVerdict if retest.summary.verdict == Verdict::Unknown => return None,
+        Finding::NoVerdict => "wipes destroyed every copy of a value",
+        Finding::TooLittleLoad => {
+            "its faults make so many requests fail that the others cannot satisfy the check"
+        }
+        Finding::NoEffect => "none of its faults took effect",
+        Finding::NoAnswer => "no request was answered after its last fault",
+    };
+    Some(reason.to_owned())
 }

@@ -57,7 +57,7 @@ pub(super) fn shrink(
     out: &mut dyn Write,
 ) -> CliResult {
     let started_at = now();
-    let protocols = &*args.run.external.apply_to(built_in)?;
+    let protocols = &*args.run.external.for_scenario(&args.run.scenario).apply_to(built_in)?;
     let loaded = args.run.load(protocols)?;
     let _quiet = QuietPanics::begin();
     let path = args.out.clone().unwrap_or_else(|| to_path(&args.run.scenario).with_extension("small.json"));

@@ -108,7 +108,11 @@ fn load_and_sweep(
     out: &mut dyn Write,
 ) -> CliResult {
     let overrides = Overrides { seed: None, set: args.set.clone(), bytes: args.bytes };
-    let protocols = &*args.external.storing_runs_in(args.out.as_deref()).apply_to(protocols)?;
+    let protocols = &*args
+        .external
+        .for_scenario(&args.scenario)
+        .storing_runs_in(args.out.as_deref())
+        .apply_to(protocols)?;
     let mut base = load(protocols, &args.scenario, &overrides)?;
     let set_keys = assigned_keys(&args.set);
     check_program_given(&base, set_keys.chain(args.vary.iter().map(|vary| vary.key.as_str())))?;

@@ -14,12 +14,14 @@ use super::load::read_bytes;
 use super::{Exit, Failure, print_note, regress};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::to_path;
+use crate::base::time::Span;
 use crate::campaign::findings::save::{has_key, sanitize_file_name};
 use crate::campaign::known;
-use crate::deployment::{Deployment, FILE_NAME, Scalar};
+use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, set_secret_options};
 use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::maelstrom_timeout;
 
 /// The value of `--system` that stands for no option. Commands in reports leave it out.
 pub(super) const HERE: &str = ".";
@@ -86,7 +88,7 @@ fn is_broken_file(name: &str) -> bool {
     if path.exists() { path.is_file() && read_document(name).is_none() } else { path.extension().is_some() }
 }
 
-fn read_document(name: &str) -> Option<Document> {
+pub(super) fn read_document(name: &str) -> Option<Document> {
     // A pipe can be read only once.
     let path = Some(to_path(name)).filter(|path| path.is_file())?;
     let text = String::from_utf8(to_utf8(read_bytes(name, &path).ok()?)).ok()?;
@@ -177,6 +179,25 @@ pub(super) fn omits_final_requests(document: &Document, deployment: &Deployment)
         && has("operations")
         && !has("system.final_requests")
         && !has("system.roles")
+}
+
+/// Gives a saved scenario the `settle` and the `timeout` of the file, if the file has raised them since. Returns a sentence for each.
+pub(super) fn follow_longer_limits(document: &mut Document, deployment: &Deployment) -> Vec<String> {
+    let saved = document.get::<SystemChoices>("system").and_then(Result::ok);
+    let Some(saved) = saved.filter(|saved| !saved.roles.is_empty()) else { return Vec::new() };
+
+    let mut changes = Vec::new();
+    let limits = deployment.to_choices().limits;
+    for (key, default) in [("settle", DEFAULT_SETTLE), ("timeout", maelstrom_timeout(REQUESTS, Span::ZERO))] {
+        let Some(&limit) = limits.get(key) else { continue };
+        let own = document.get::<Span>(key).and_then(Result::ok).unwrap_or(default);
+        let is_raised = saved.limits.get(key).is_none_or(|earlier| *earlier < limit);
+        if is_raised && own < limit {
+            *document = with_value(document, key, json!(limit).to_string());
+            changes.push(format!("it runs with the `{key}` of {limit} that the system file has now"));
+        }
+    }
+    changes
 }
 
 /// Gives a scenario the nodes, checks and variables of the file. `options` are the values of `--env`.

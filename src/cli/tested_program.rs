@@ -54,7 +54,8 @@ impl RunArgs {
 
     /// Returns the registry for a command that reports the scenario's own run: with the program of `--bin`, and with that run logged.
     pub(super) fn logged_protocols(&self, protocols: &Protocols) -> Result<Protocols, Failure> {
-        self.logs.apply_to(self.external.apply_to(protocols)?, LoggedRuns::OneSeed)
+        self.logs
+            .apply_to(self.external.for_scenario(&self.scenario).apply_to(protocols)?, LoggedRuns::OneSeed)
     }
 
     pub(super) fn load<'a>(&self, protocols: &'a Protocols) -> Result<LoadedScenario<'a>, Failure> {

@@ -149,7 +149,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
 impl Args {
     /// Returns the registry with the program of `--bin`, and with these runs logged.
     fn protocols(&self, protocols: &Protocols, runs: LoggedRuns) -> Result<Protocols, Failure> {
-        self.logs.apply_to(self.external.apply_to(protocols)?, runs)
+        self.logs.apply_to(self.external.for_scenario(&self.input).apply_to(protocols)?, runs)
     }
 
     /// Prints a note for each given option that changes a run, for an input that is not run.

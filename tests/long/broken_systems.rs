@@ -12,6 +12,7 @@ use crate::support::few_or_many;
 
 mod clients;
 mod nodes;
+mod saved_failures;
 mod signals;
 mod slowness;
 

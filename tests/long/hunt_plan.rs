@@ -10,7 +10,7 @@ const SERVICE: &str = "--system service.toml --jobs 1";
 const COUNTER: &str = "-w g-counter --bin ./counter --virtual --node-count 3 --jobs 1";
 
 /// Returns a folder with one program of tests/fixtures/planted.
-fn planted(name: &str) -> Option<Workspace> {
+pub(crate) fn planted(name: &str) -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;
     }

@@ -14,6 +14,7 @@ mod machines;
 mod one_client;
 mod patience;
 mod roles;
+mod saved_failures;
 mod scenarios;
 mod small_failures;
 mod starts_and_pauses;

@@ -26,6 +26,7 @@ mod episode;
 mod flows;
 mod landmarks;
 mod lists;
+pub(crate) mod load;
 mod plan;
 pub(crate) mod position;
 mod reason;

@@ -13,6 +13,7 @@ use super::document::Raw;
 use crate::base::hash::stable_hash;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Key;
+use crate::base::time::Span;
 
 /// The parts of a system file that a run has used, and what its seed chooses among them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -47,6 +48,12 @@ pub struct SystemChoices {
     /// are about this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
+    /// The types of requests that succeeded in the run of that failure. With them, `regress` sees that the system rejects one now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub served: Option<Vec<String>>,
+    /// The `settle` and the `timeout` that the system file had. If it has a longer one later, the scenario gets that.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub limits: BTreeMap<String, Span>,
 }
 
 impl SystemChoices {

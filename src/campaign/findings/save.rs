@@ -8,6 +8,7 @@ use rumormill_core::internal::{SavedProgram, with_node_names};
 
 use crate::atomic_file;
 use crate::campaign::subject::Subject;
+use crate::deployment::REQUESTS;
 use crate::failure::Failure;
 use crate::report::commands::to_public_option;
 use crate::run::{Protocol, Summary, explicit};
@@ -169,11 +170,12 @@ impl Drop for EarlyFolder {
     }
 }
 
-/// Returns a scenario of a system file with the identity of its failure.
+/// Returns a scenario of a system file with the identity of its failure, and the types of requests that its run has served.
 pub(crate) fn with_identity(mut scenario: Scenario, summary: &Summary) -> Scenario {
     let identity = summary.fingerprint(&scenario);
     if let Some(system) = &mut scenario.system {
         system.failure = identity;
+        system.served = (scenario.workload.name == REQUESTS).then(|| summary.programs.served_types.clone());
     }
     scenario
 }

@@ -1,13 +1,16 @@
 //! One run of a saved failure or of a neighbour, and what it shows about the bug.
 
-use rumormill_core::internal::{FaultCoverage, Remark, fault_coverage};
+use rumormill_core::internal::{
+    FaultCoverage, Remark, fault_coverage, may_depend_on_load, with_only_requests,
+};
 
 use super::pauses::list_steps;
 use crate::base::time::Time;
 use crate::node::ErrorCode;
+use crate::run::shrink::without_faults;
 use crate::run::{Judgement, Protocol, Summary, no_disk_left, run_with_stories};
 use crate::scenario::Scenario;
-use crate::sim::{Observer, TraceEvent};
+use crate::sim::{MultiObserver, Observer, TraceEvent};
 use crate::workload::Verdict;
 
 /// What a run shows, the least first.
@@ -15,6 +18,8 @@ use crate::workload::Verdict;
 pub(crate) enum Finding {
     /// The judge has no verdict, or wipes have destroyed every copy of a value.
     NoVerdict,
+    /// A check fails, but only because faults have made requests fail whose results it expects.
+    TooLittleLoad,
     /// It passes, but none of its faults took effect.
     NoEffect,
     /// It passes, but the requests after its last fault got no answer.
@@ -42,16 +47,56 @@ pub(crate) struct Trial {
     pub(crate) last_answer_at: Time,
 }
 
+/// A run that has not been compared with the requests of its scenario yet.
+pub(crate) struct AnsweredRun {
+    pub(crate) summary: Summary,
+    /// Whether its finding is [`Finding::TooLittleLoad`].
+    pub(crate) lacks_load: bool,
+    answers: Answers,
+}
+
+impl AnsweredRun {
+    /// Runs a scenario with `logged`. Further runs that explain its failure use `protocol`.
+    pub(crate) fn run(
+        protocol: &dyn Protocol,
+        logged: &dyn Protocol,
+        scenario: &Scenario,
+        observer: Option<&mut dyn Observer>,
+    ) -> AnsweredRun {
+        let mut answers = Answers::default();
+        let mut observers = MultiObserver(vec![&mut answers]);
+        observers.0.extend(observer.map(|observer| observer as &mut dyn Observer));
+        let summary = run_with_stories(logged, scenario, observers.as_observer());
+
+        answers.successes.sort_unstable();
+        let lacks_load = lacks_load(protocol, scenario, &summary, &answers.successes);
+        AnsweredRun { summary, lacks_load, answers }
+    }
+}
+
+/// Returns whether a scenario passes without its faults, but fails as in `summary` if it then has only the requests that succeeded there.
+fn lacks_load(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary, successes: &[usize]) -> bool {
+    let listed_count = scenario.operations.as_ref().map_or(0, Vec::len);
+    if summary.problems.len() > 1
+        || !may_depend_on_load(summary)
+        || successes.partition_point(|index| *index < listed_count) == listed_count
+    {
+        return false;
+    }
+    let find_failure = |scenario: Scenario| protocol.run_without_digest(&scenario).fingerprint(&scenario);
+    find_failure(with_only_requests(scenario, successes)) == summary.fingerprint(scenario)
+        && find_failure(without_faults(scenario)).is_none()
+}
+
 impl Trial {
     pub(crate) fn run(protocol: &dyn Protocol, scenario: Scenario) -> Trial {
-        let steps = list_steps(&scenario);
-        let next_step = |at: Time| {
-            steps.get(steps.partition_point(|(time, _)| *time <= at)).map_or(Time::MAX, |(time, _)| *time)
-        };
-        let deadlines =
-            scenario.operations.iter().flatten().map(|operation| next_step(operation.at)).collect();
-        let mut answers = Answers { deadlines, ..Answers::default() };
-        let summary = run_with_stories(protocol, &scenario, Some(&mut answers));
+        let run = AnsweredRun::run(protocol, protocol, &scenario, None);
+        Trial::new(protocol, scenario, run)
+    }
+
+    /// Judges the run of a scenario that lists its requests and faults.
+    pub(crate) fn new(protocol: &dyn Protocol, scenario: Scenario, run: AnsweredRun) -> Trial {
+        let AnsweredRun { summary, lacks_load, answers } = run;
         let has_lost_all_copies = || {
             let Judgement { wipes, values, .. } = Judgement::from_summary(&summary, &scenario);
             wipes > 0 && no_disk_left(protocol, &scenario, &values)
@@ -61,6 +106,7 @@ impl Trial {
         let finding = match (summary.verdict, fault_coverage(&summary, &scenario)) {
             (Verdict::Unknown, _) => Finding::NoVerdict,
             (Verdict::Fail, _) if has_lost_all_copies() => Finding::NoVerdict,
+            (Verdict::Fail, _) if lacks_load => Finding::TooLittleLoad,
             (Verdict::Fail, _) => Finding::Fail,
             (Verdict::Pass, FaultCoverage::NoneTookEffect) => Finding::NoEffect,
             (Verdict::Pass, FaultCoverage::SomeTookEffect) if answers.is_missing() && !has_recovered => {
@@ -68,22 +114,39 @@ impl Trial {
             }
             (Verdict::Pass, FaultCoverage::SomeTookEffect | FaultCoverage::NoneRequested) => Finding::Pass,
         };
-        Trial { scenario, summary, finding, pace: answers.pace, last_answer_at: answers.last_at }
+        let (pace, last_answer_at) = answers.measure_pace(&scenario);
+        Trial { scenario, summary, finding, pace, last_answer_at }
     }
 }
 
 /// Observes whether and when requests are answered.
 #[derive(Default)]
 struct Answers {
-    /// For each request that the scenario lists, the time of the next step.
-    deadlines: Vec<Time>,
-    pace: Pace,
-    last_at: Time,
+    /// The index of each request that has got an answer, with the time of that.
+    times: Vec<(usize, Time)>,
+    /// The indices of those that have succeeded.
+    successes: Vec<usize>,
     has_request_since_fault: bool,
     has_answer_since_fault: bool,
 }
 
 impl Answers {
+    /// Returns the pace of the answers to the requests that a scenario lists, and the time of the last one.
+    fn measure_pace(&self, scenario: &Scenario) -> (Pace, Time) {
+        let steps = list_steps(scenario);
+        let listed = scenario.operations.as_deref().unwrap_or_default();
+        let mut pace = Pace::default();
+        let mut last_at = Time::ZERO;
+        for &(index, answered_at) in &self.times {
+            let Some(operation) = listed.get(index) else { continue };
+            let next_step = steps.get(steps.partition_point(|(time, _)| *time <= operation.at));
+            pace.in_time += usize::from(next_step.is_none_or(|(time, _)| answered_at < *time));
+            pace.answered += 1;
+            last_at = answered_at;
+        }
+        (pace, last_at)
+    }
+
     /// Returns whether clients have asked in vain since the last fault began. A run that only invariants judge asks nothing.
     fn is_missing(&self) -> bool {
         self.has_request_since_fault && !self.has_answer_since_fault
@@ -105,11 +168,8 @@ impl Observer for Answers {
                 }) =>
             {
                 self.has_answer_since_fault = true;
-                if let Some(deadline) = self.deadlines.get(index) {
-                    self.pace.in_time += usize::from(now < *deadline);
-                    self.pace.answered += 1;
-                    self.last_at = now;
-                }
+                self.times.push((index, now));
+                self.successes.extend(result.is_ok().then_some(index));
             }
             _ => {}
         }

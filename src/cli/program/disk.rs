@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use rumormill_core::internal::{DiskModel, SavedDisk};
 
 use super::ExternalProgramArgs;
-use crate::base::text::file_names::from_os;
+use crate::base::text::file_names::{from_os, to_path};
 use crate::base::time::Span;
 use crate::cli::{Failure, PROGRAM, system_file};
 use crate::deployment::Deployment;
@@ -90,6 +90,14 @@ pub(in crate::cli) fn read_size(file: &Deployment) -> Result<Option<Size>, Failu
 impl DiskArgs {
     pub(in crate::cli) fn model(&self) -> Option<DiskModel> {
         self.disk
+    }
+
+    /// Takes the settings that no option has given from a saved disk.
+    pub(super) fn fill_from(&mut self, saved: &SavedDisk) {
+        self.disk = self.disk.or(Some(saved.model));
+        self.disk_size = self.disk_size.take().or_else(|| parse_size(saved.size.as_ref()?).ok());
+        self.disk_from = self.disk_from.take().or_else(|| saved.from.as_deref().map(to_path));
+        self.grace = self.grace.or(saved.grace);
     }
 
     pub(super) fn has_model(&self) -> bool {

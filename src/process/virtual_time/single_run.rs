@@ -3,6 +3,7 @@
 //! The steps only collect findings. The module `verdict` decides what they mean together.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
@@ -33,8 +34,10 @@ use crate::base::rng::Reseed;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
+use crate::deployment::REQUESTS;
 use crate::process::erased_workload::{EngineEvidence, Grace, with_stories};
 use crate::process::forwarding::find_forwarding;
+use crate::process::line::type_tag;
 use crate::process::sized_values::CopyCounter;
 use crate::process::system::System;
 use crate::process::{ExternalNode, Observed};
@@ -45,7 +48,7 @@ use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
 use crate::watch::recording::{Observations, Recorder, Recording};
 use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
-use crate::workload::{Problem, Verdict};
+use crate::workload::{Outcome, Phase, Problem, Verdict};
 
 /// Time that a node has to replicate a value after acknowledging it. If the node crashes sooner, losing the value is forgiven.
 const REPLICATION_GRACE: Span = Span::from_secs(1);
@@ -171,6 +174,7 @@ impl SingleRun<'_> {
 
         let ProgramDiagnostics { problems, warnings: tolerated_violations, incidents, shortage } =
             run.state.finish();
+        let incidents = self.with_served_types(incidents, &sim);
         let sends_forever = self.sends_forever(sim, &run, &recovery);
         run.state.lock().run().add_evidence_to(&mut summary);
 
@@ -501,6 +505,17 @@ impl SingleRun<'_> {
         if let Some(inspection) = inspected_run::finish(sim, state, &mut find_stop) {
             self.protocol.pool.replace_inspection(Some(inspection));
         }
+    }
+
+    /// Notes which types of the user's own requests have succeeded before the final ones.
+    fn with_served_types(&self, mut incidents: ProgramIncidents, sim: &Simulation<'_>) -> ProgramIncidents {
+        if self.scenario.workload.name == REQUESTS {
+            let load = sim.history().iter().filter(|entry| entry.phase == Phase::Storm);
+            let served = load.filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+            let types = BTreeSet::from_iter(served.map(|entry| type_tag(&entry.request.text)));
+            incidents.served_types = Vec::from_iter(types);
+        }
+        incidents
     }
 
     /// Returns whether the nodes never stop sending. This changes the state of the simulation, and so is the last use of it.

@@ -2,16 +2,18 @@
 //!
 //! A control counts only if the original scenario meets it, too. That is found out when a candidate first misses it, because it takes a long run.
 
-use std::sync::Mutex;
+use std::sync::{Mutex, OnceLock};
 
+use super::load::with_only_requests;
 use super::reason::Symptom;
+use super::record::RunRecord;
 use super::solvable::Reference;
 use super::trials::{FaultFreeVerdicts, is_interrupted, key_of};
 use super::without_faults;
 use crate::base::hash::IndexMap;
 use crate::base::thread_pool::lock;
 use crate::base::value::Value;
-use crate::run::{Protocol, no_disk_left};
+use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
 
 /// A property that a candidate must share with the original scenario.
@@ -23,10 +25,13 @@ pub(super) enum Control {
     Solvable,
     /// Wipes destroy all copies of the lost values if, and only if, they do in the original.
     SameDiskLoss,
+    /// The requests that have succeeded are [enough for the check](super::load): alone and without faults, they do not fail.
+    EnoughLoad,
 }
 
 impl Control {
-    pub(super) const ALL: [Control; 3] = [Control::Solvable, Control::NeedsFaults, Control::SameDiskLoss];
+    pub(super) const ALL: [Control; 4] =
+        [Control::Solvable, Control::NeedsFaults, Control::SameDiskLoss, Control::EnoughLoad];
 }
 
 /// A failing scenario, with the values that its run lost if it wiped a disk.
@@ -34,6 +39,7 @@ impl Control {
 pub(super) struct Subject<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) lost_after_wipes: Option<&'a [Value]>,
+    pub(super) record: &'a RunRecord,
 }
 
 /// Runs controls, each at most once for a scenario.
@@ -45,6 +51,7 @@ pub(super) struct Controls<'a> {
     fault_free: &'a FaultFreeVerdicts,
     /// The results of the other controls so far, by the key of the scenario.
     results: Mutex<IndexMap<(Control, u64), bool>>,
+    fails_with_least_load: OnceLock<bool>,
 }
 
 impl<'a> Controls<'a> {
@@ -55,7 +62,15 @@ impl<'a> Controls<'a> {
         original: Subject<'a>,
         fault_free: &'a FaultFreeVerdicts,
     ) -> Controls<'a> {
-        Controls { protocol, symptom, reference, original, fault_free, results: Mutex::default() }
+        Controls {
+            protocol,
+            symptom,
+            reference,
+            original,
+            fault_free,
+            results: Mutex::default(),
+            fails_with_least_load: OnceLock::new(),
+        }
     }
 
     /// Returns whether a failing candidate meets a control.
@@ -66,7 +81,48 @@ impl<'a> Controls<'a> {
                 self.known(control, self.original) == Some(false) || holds(candidate) || !holds(self.original)
             }
             Control::SameDiskLoss => holds(candidate) == holds(self.original),
+            Control::EnoughLoad if self.symptom.check_of_load.is_none() => true,
+            Control::EnoughLoad if has_faults(candidate.scenario) && holds(candidate) => true,
+            Control::EnoughLoad if self.holds(Control::NeedsFaults, self.original) => {
+                self.keeps_successes(candidate) && !holds(self.original)
+            }
+            // If the failure needs no fault, no run shows how many requests would be enough.
+            Control::EnoughLoad => self.keeps_successes(candidate) || !self.fails_with_least_load(),
         }
+    }
+
+    /// Returns whether as many requests succeed in a candidate as in the original.
+    fn keeps_successes(&self, candidate: Subject<'_>) -> bool {
+        candidate.record.list_successes().len() >= self.original.record.list_successes().len()
+    }
+
+    /// Returns whether the original fails without any request, and has its symptom then or with only one. The first request may create
+    /// what a check reads.
+    fn fails_with_least_load(&self) -> bool {
+        *self.fails_with_least_load.get_or_init(|| {
+            let original = self.original.scenario;
+            let idle = with_only_requests(original, &[]);
+            let summary = self.run(&idle);
+            if !self.fails_check(&summary) {
+                return false;
+            }
+
+            let first = Vec::from_iter(self.original.record.list_successes().into_iter().take(1));
+            let single = with_only_requests(original, &first);
+            !self.symptom.is_absent_from(&idle, &summary)
+                || self.symptom.is_shown_by(&single, &self.run(&single))
+        })
+    }
+
+    /// Returns whether the check of the symptom fails a run, in whatever way.
+    fn fails_check(&self, summary: &Summary) -> bool {
+        summary.problems.iter().any(|problem| Some(&*problem.kind) == self.symptom.check_of_load.as_deref())
+    }
+
+    fn run(&self, scenario: &Scenario) -> Summary {
+        let run = || self.symptom.run(self.protocol, scenario);
+        // A signal ends only the runs that are in progress.
+        Some(run()).filter(|summary| !is_interrupted(summary)).unwrap_or_else(run)
     }
 
     /// Returns the result of a control if it takes no further run.
@@ -78,7 +134,7 @@ impl<'a> Controls<'a> {
             Control::NeedsFaults => {
                 lock(self.fault_free).get(&key_of(&without_faults(subject.scenario))).copied()
             }
-            Control::Solvable | Control::SameDiskLoss => {
+            Control::Solvable | Control::SameDiskLoss | Control::EnoughLoad => {
                 lock(&self.results).get(&(control, key_of(subject.scenario))).copied()
             }
         }
@@ -88,20 +144,20 @@ impl<'a> Controls<'a> {
         if let Some(result) = self.known(control, subject) {
             return result;
         }
-        let Subject { scenario, lost_after_wipes } = subject;
+        let Subject { scenario, lost_after_wipes, record } = subject;
         let result = match control {
             Control::NeedsFaults => {
                 let fault_free = without_faults(scenario);
-                let run = || self.symptom.run(self.protocol, &fault_free);
-                // A signal ends only the runs that are in progress.
-                let summary = Some(run()).filter(|summary| !is_interrupted(summary)).unwrap_or_else(run);
-                let passes = self.symptom.is_absent_from(&fault_free, &summary);
+                let passes = self.symptom.is_absent_from(&fault_free, &self.run(&fault_free));
                 lock(self.fault_free).insert(key_of(&fault_free), passes);
                 return passes;
             }
             Control::Solvable => self.reference.as_ref().is_some_and(|reference| reference.passes(scenario)),
             Control::SameDiskLoss => {
                 no_disk_left(self.protocol, scenario, lost_after_wipes.unwrap_or_default())
+            }
+            Control::EnoughLoad => {
+                !self.fails_check(&self.run(&with_only_requests(scenario, &record.list_successes())))
             }
         };
         lock(&self.results).insert((control, key_of(scenario)), result);

@@ -1,5 +1,6 @@
 //! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as the original.
 
+use super::load::may_depend_on_load;
 use super::record::RunRecord;
 use super::solvable::{dead_links, is_connected};
 use super::without_faults;
@@ -29,6 +30,8 @@ pub(super) struct Symptom {
     pub(super) fingerprint: String,
     /// Whether any request was acknowledged.
     has_acknowledgements: bool,
+    /// The kind of the problem, if it is that of a check which may depend on the load.
+    pub(super) check_of_load: Option<String>,
     max_events: u64,
 }
 
@@ -38,6 +41,7 @@ impl Symptom {
         Some(Symptom {
             fingerprint: summary.fingerprint(scenario)?,
             has_acknowledgements: has_acknowledged(summary),
+            check_of_load: may_depend_on_load(summary).then(|| summary.problems[0].kind.to_string()),
             max_events: summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000),
         })
     }

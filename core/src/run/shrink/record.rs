@@ -16,6 +16,7 @@ pub(in crate::run) struct Fate {
     pub(super) ended: Time,
     /// Whether it is a write that has not definitely failed.
     pub(super) may_have_effect: bool,
+    has_succeeded: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -35,6 +36,12 @@ impl RunRecord {
     /// Returns `None` if the request was not sent, or the run was not observed.
     pub(in crate::run) fn fate_of(&self, operation: usize) -> Option<Fate> {
         *self.fates.get(operation)?
+    }
+
+    /// Returns the indices of the operations that have succeeded, ascending.
+    pub(super) fn list_successes(&self) -> Vec<usize> {
+        let has_succeeded = |index: &usize| self.fate_of(*index).is_some_and(|fate| fate.has_succeeded);
+        (0..self.fates.len()).filter(has_succeeded).collect()
     }
 
     /// Returns the record with only these operations, numbered from 0.
@@ -63,6 +70,7 @@ impl Observer for RunRecord {
             && let Some(Some(fate)) = self.fates.get_mut(operation)
         {
             fate.ended = now;
+            fate.has_succeeded |= matches!(event, TraceEvent::Response(_, _, _, Ok(_)));
         }
         match *event {
             TraceEvent::Invoke(operation, .., effect) if self.fate_of(operation).is_none() => {
@@ -71,6 +79,7 @@ impl Observer for RunRecord {
                     sent: now,
                     ended: Time::MAX,
                     may_have_effect: effect == ReadOrWrite::Changes,
+                    has_succeeded: false,
                 });
             }
             TraceEvent::Response(operation, _, _, Err(error)) if error.code.is_definite() => {

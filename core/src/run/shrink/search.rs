@@ -104,13 +104,14 @@ impl<'a> Search<'a> {
         let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
         let record = record.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
-        let clues = Clues::from_run(summary, |index| positions.get(&index).copied()).with_record(record);
+        let clues =
+            Clues::from_run(summary, |index| positions.get(&index).copied()).with_record(record.clone());
         let roles = self.protocol.role_layout(&scenario.protocol);
         let mut shrinker =
             Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
         self.start.into_iter().for_each(|position| shrinker.move_to(position));
         let lost = lost_after_wipes(summary);
-        let original = Subject { scenario, lost_after_wipes: lost.as_deref() };
+        let original = Subject { scenario, lost_after_wipes: lost.as_deref(), record: &record };
         let reference =
             self.reference.and_then(|(protocol, name)| Reference::unchecked(protocol, name, scenario));
         let required_failures = if self.is_repeatable { 1 } else { 2 };
@@ -166,7 +167,11 @@ struct Checkpoint {
 
 impl Checkpoint {
     fn subject(&self) -> Subject<'_> {
-        Subject { scenario: self.shrinker.smallest(), lost_after_wipes: self.lost_after_wipes.as_deref() }
+        Subject {
+            scenario: self.shrinker.smallest(),
+            lost_after_wipes: self.lost_after_wipes.as_deref(),
+            record: &self.shrinker.clues.record,
+        }
     }
 }
 
@@ -238,8 +243,11 @@ impl SearchState<'_> {
     fn decide(&mut self, key: u64, outcome: Option<Failed>) {
         let candidate = self.shrinker.candidate().expect("there is a candidate");
         let failed = outcome.filter(|failed| {
-            let subject =
-                Subject { scenario: candidate, lost_after_wipes: failed.lost_after_wipes.as_deref() };
+            let subject = Subject {
+                scenario: candidate,
+                lost_after_wipes: failed.lost_after_wipes.as_deref(),
+                record: &failed.clues.record,
+            };
             // A candidate without faults is its own control, and no later candidate could get them back.
             let is_strict = |control: &Control| {
                 self.strict_controls.contains(control)

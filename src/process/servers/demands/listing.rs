@@ -186,8 +186,8 @@ impl Listing {
         };
         Some(Mismatch {
             text: format!("{} has {}{place}, but should have {}", self.name, quote(&lines), quote(&expected)),
-            // A smaller run may print nothing only because it has no data.
-            identity: if lines.is_empty() { "no output" } else { "wrong output" },
+            // A smaller run must not get from too much to too little, which it may print only because it has less data.
+            identity: if is_excess(&lines, &expected) { "too much in the output" } else { "wrong output" },
             cited: Vec::from_iter(part.read),
             outlook: Outlook::Open,
         })
@@ -220,6 +220,20 @@ impl Listing {
             Mismatch { text, identity: "the replicas differ", cited, outlook: Outlook::Open },
             vec![first, second],
         ))
+    }
+}
+
+/// Returns whether an output has more lines than expected, or else whether the first number that differs is higher.
+fn is_excess(lines: &[&str], expected: &[&str]) -> bool {
+    let list_numbers = |lines: &[&str]| -> Vec<f64> {
+        let words =
+            lines.iter().flat_map(|line| line.split(|c: char| !c.is_ascii_digit() && !"-.".contains(c)));
+        words.filter_map(|word| word.parse().ok()).collect()
+    };
+    if lines.len() == expected.len() {
+        list_numbers(lines) > list_numbers(expected)
+    } else {
+        lines.len() > expected.len()
     }
 }
 
