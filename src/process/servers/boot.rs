@@ -7,8 +7,9 @@ use std::time::Duration;
 use rumormill_core::internal::{log_queue, run_until};
 
 use super::agenda::Agenda;
+use super::client_links::new_links;
 use super::readiness::Stage;
-use super::{Event, Servers, new_links};
+use super::{Event, Servers};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
@@ -27,9 +28,9 @@ const FIRST_NOTE_DELAY: Duration = Duration::from_secs(20);
 /// Starts the servers, and runs them until they are ready and set up.
 pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> BegunRun {
     let count = setup.members.id_count();
-    let is_absent = |node: &NodeId| !lock(servers).first_nodes.contains(node);
-    let limit = lock(servers).patience.limit;
-    let role_count = lock(servers).role_stages.len() as u64;
+    let is_absent = |node: &NodeId| !lock(servers).readiness.first_nodes.contains(node);
+    let limit = lock(servers).site.timeline.patience.limit;
+    let role_count = lock(servers).readiness.role_stages.len() as u64;
     let boot_setup: Setup<ExternalNode> = Setup {
         members: Members::all(count).without(&NodeSet::from_nodes((0..count).map(NodeId).filter(is_absent))),
         // Each role may start and be set up after another. Then the disks are synced.
@@ -37,15 +38,15 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
         max_events: setup.max_events,
         ..Setup::new(setup.seed, count, setup.config.clone())
     };
-    lock(servers).advance_stage(Time::ZERO);
+    lock(servers).begin_boot();
     let (mut sim, cancellation) = (Sim::new(boot_setup, ()), Cancellation::new());
     let (began, mut next_note) = (read_clock(), extend_in_tests(FIRST_NOTE_DELAY));
     let problem = run_until(&mut sim, setup.max_events, || {
-        let mut servers = lock(servers);
-        servers.report_forbidden_line();
+        let servers = &mut *lock(servers);
+        servers.site.report_forbidden_line();
         let elapsed = read_clock() - began;
         if elapsed >= next_note
-            && let Some(state) = servers.describe_boot()
+            && let Some(state) = servers.readiness.describe_boot(&servers.site)
         {
             next_note = 2 * elapsed;
             // A failed write to stderr cannot be reported anywhere.
@@ -59,39 +60,43 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
                 ))
             );
         }
-        servers.stage == Stage::Running
-            || servers.run.first_violation().is_some()
+        servers.readiness.stage == Stage::Running
+            || servers.site.run.first_violation().is_some()
             || cancellation.check().is_some()
-            || servers.run.check_abandonment().is_some()
+            || servers.site.run.check_abandonment().is_some()
     });
     let setup = lock(servers).end_boot(sim.now().since(Time::ZERO), setup);
     (setup, cancellation.check().or(problem))
 }
 
 impl Servers {
+    fn begin_boot(&mut self) {
+        self.readiness.advance_stage(&mut self.site, Time::ZERO);
+    }
+
     /// Returns the setup for the scenario. If the servers are not ready, it is empty.
     fn end_boot(&mut self, boot_time: Span, mut setup: Setup<ExternalNode>) -> Setup<ExternalNode> {
-        if let Some(disks) = &self.machines.disks {
-            self.first_nodes.iter().for_each(|node| disks.end_syncs_of(*node));
+        if let Some(disks) = &self.site.machines.disks {
+            self.readiness.first_nodes.iter().for_each(|node| disks.end_syncs_of(*node));
         }
-        self.run.boot_time = Some(boot_time);
-        if self.stage != Stage::Running || self.run.first_violation().is_some() {
-            (self.stage, self.agenda) = (Stage::Failed, Agenda::default());
+        self.site.run.boot_time = Some(boot_time);
+        if self.readiness.stage != Stage::Running || self.site.run.first_violation().is_some() {
+            (self.readiness.stage, self.site.agenda) = (Stage::Failed, Agenda::default());
             let (operations, faults, deviations) = (Vec::new(), Vec::new(), Vec::new());
             return Setup { operations, faults, deviations, end: Time::ZERO, ..setup };
         }
         // Otherwise the processes would end with the nodes of this simulation.
-        self.booted = std::mem::take(&mut self.machines.processes);
-        self.agenda.move_earlier(boot_time);
-        self.links = new_links(&setup, setup.reseed);
-        (0..self.faults.len()).for_each(|index| self.schedule_fault(index));
-        if let Some(inspection) = &self.run.inspection {
-            self.agenda.add(inspection.at, Event::Timer(inspection.node, Timer::Tick));
+        self.booted = std::mem::take(&mut self.site.machines.processes);
+        self.site.agenda.move_earlier(boot_time);
+        self.clients.links.network = new_links(&setup, setup.reseed);
+        (0..self.site.faults.list.len()).for_each(|index| self.schedule_fault(index));
+        if let Some(inspection) = &self.site.run.inspection {
+            self.site.agenda.add(inspection.at, Event::Timer(inspection.node, Timer::Tick));
         }
         if setup.operations.iter().any(|operation| operation.phase == Phase::Final) {
-            self.agenda.add(setup.end, Event::Settled);
+            self.site.agenda.add(setup.end, Event::Settled);
         }
-        if self.client_kind == ClientKind::Command {
+        if self.clients.kind == ClientKind::Command {
             setup.end = Time::ZERO;
         }
         // A client is a process, so a request waits for its client.
@@ -103,14 +108,14 @@ impl Servers {
 
     /// Gives the context's node the process with which it has booted, and passes on what that has logged. Returns whether there was one.
     pub(super) fn take_over_booted(&mut self, ctx: &NodeContext<'_>) -> bool {
-        let lines = self.run.boot_logs[ctx.me().index()].take();
+        let lines = self.site.run.boot_logs[ctx.me().index()].take();
         if let Some(queue) = log_queue(ctx) {
             for line in lines {
                 queue.push(ctx.host_time(), line.node, &line.text);
             }
         }
         let Some(process) = self.booted.swap_remove(&ctx.me()) else { return false };
-        self.machines.processes.insert(ctx.me(), process);
+        self.site.machines.processes.insert(ctx.me(), process);
         true
     }
 }

@@ -5,20 +5,27 @@
 use rumormill_core::internal::{HostedRequest, describes_state};
 use rumormill_linux::FIRST_CLIENT_HOST;
 
+use super::Event;
 use super::agenda::EventId;
+use super::client_links::{ArrivedPackets, Links, new_links};
 use super::client_processes::ClientProcess;
 use super::examination::ProbeTarget;
-use super::outcomes::FailedRequest;
+use super::one_client::Aim;
+use super::outcomes::{FailedRequest, Outcomes};
+use super::site::Site;
 use super::survivors::Survivor;
-use super::{Event, Servers};
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
+use crate::deployment::REQUESTS;
 use crate::node::{Call, ErrorCode, Rejection};
-use crate::process::external_node::{Body, NodeContext};
+use crate::process::external_node::{Body, ExternalNode, NodeContext};
 use crate::process::line::{shorten_line, type_tag};
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::patience::stretch_pause;
+use crate::scenario::Scenario;
+use crate::sim::Setup;
 
 /// Virtual time before a client is started again after an exit, or repeats a final read. It doubles with each failure in a row.
 const FIRST_BACKOFF: Span = Span::from_millis(100);
@@ -31,6 +38,25 @@ pub(super) const QUICK_RETRIES: u32 = 4;
 
 /// Virtual time between the later attempts at a final read.
 const SLOW_RETRY_DELAY: Span = Span::from_secs(5);
+
+/// The clients of a run, their links, and what their requests have got.
+pub(super) struct Clients {
+    pub(super) list: Vec<Client>,
+    pub(super) kind: ClientKind,
+    /// Whether the requests are the user's, and not those of a built-in workload.
+    has_own_requests: bool,
+    /// Number of clients that take turns.
+    workers: u32,
+    pub(super) timeout: Span,
+    /// The node for which the latest final request of the user was meant.
+    final_node: Option<NodeId>,
+    /// `None` until the examination begins.
+    pub(super) probe_target: Option<ProbeTarget>,
+    pub(super) outcomes: Outcomes,
+    pub(super) links: Links,
+    /// The faults of single clients, by their indices.
+    pub(super) aims: IndexMap<usize, Aim>,
+}
 
 /// A place for one client process at a time.
 pub(super) struct Client {
@@ -70,25 +96,44 @@ impl Client {
     }
 }
 
-impl Servers {
+impl Clients {
+    pub(super) fn new(scenario: &Scenario, setup: &Setup<ExternalNode>) -> Clients {
+        Clients {
+            list: Vec::new(),
+            kind: ClientKind::for_workload(&scenario.workload.name),
+            has_own_requests: scenario.workload.name == REQUESTS,
+            workers: setup.workers.max(1),
+            timeout: setup.timeout,
+            final_node: None,
+            probe_target: None,
+            outcomes: Outcomes::default(),
+            links: Links {
+                network: new_links(setup, None),
+                cuts: Vec::new(),
+                arrived: ArrivedPackets::default(),
+            },
+            aims: IndexMap::default(),
+        }
+    }
+
     pub(super) fn find_client(&self, host: NodeId) -> Option<usize> {
-        self.clients.iter().position(|client| client.host() == host)
+        self.list.iter().position(|client| client.host() == host)
     }
 
     /// Returns the index of a client of this worker and this node that has no request. Adds one if there is none.
-    fn find_idle_client(&mut self, worker: u32, node: NodeId) -> usize {
+    fn find_idle_client(&mut self, site: &mut Site, worker: u32, node: NodeId) -> usize {
         let is_idle =
             |client: &Client| (client.worker, client.node) == (worker, node) && client.request.is_none();
-        if let Some(index) = self.clients.iter().position(is_idle) {
+        if let Some(index) = self.list.iter().position(is_idle) {
             return index;
         }
         // A worker keeps its number when shrinking removes other workers.
         let served =
-            self.deployment.nodes_of(self.deployment.served_role(), &Members::all(self.nodes.len() as u32));
+            site.deployment.nodes_of(site.deployment.served_role(), &Members::all(site.nodes.len() as u32));
         let is_usual = served[worker as usize % served.len()] == node
-            && self.clients.iter().all(|client| client.number != worker);
-        let next_number = self.clients.iter().map(|client| client.number + 1).fold(self.workers, u32::max);
-        self.clients.push(Client {
+            && self.list.iter().all(|client| client.number != worker);
+        let next_number = self.list.iter().map(|client| client.number + 1).fold(self.workers, u32::max);
+        self.list.push(Client {
             number: if is_usual { worker } else { next_number },
             worker,
             node,
@@ -102,34 +147,34 @@ impl Servers {
             backoff_until: Time::ZERO,
             wake_up: None,
         });
-        self.clients.len() - 1
+        self.list.len() - 1
     }
 
     /// Lets the clients that run on a node continue.
-    pub(super) fn wake_clients_on(&mut self, node: NodeId, now: Time) {
-        for (index, client) in self.clients.iter().enumerate() {
+    pub(super) fn wake_clients_on(&mut self, site: &mut Site, node: NodeId, now: Time) {
+        for (index, client) in self.list.iter().enumerate() {
             let is_active = client.process.is_some() || client.request.is_some();
-            if self.has_clients_on_nodes() && client.node == node && is_active {
-                self.agenda.add(now, Event::Client(index));
+            if site.has_clients_on_nodes() && client.node == node && is_active {
+                site.agenda.add(now, Event::Client(index));
             }
         }
     }
 
     /// Returns the other clients of a client's node that work on a request, and are not paused.
-    fn list_waiting_beside(&self, index: usize, now: Time) -> Vec<usize> {
+    fn list_waiting_beside(&self, site: &Site, index: usize, now: Time) -> Vec<usize> {
         let is_waiting = |other: &usize| {
-            let Client { node, request, .. } = &self.clients[*other];
+            let Client { node, request, .. } = &self.list[*other];
             let is_busy = request.as_ref().is_some_and(|request| request.is_written);
             *other != index
-                && *node == self.clients[index].node
+                && *node == self.list[index].node
                 && is_busy
-                && self.end_of_pause(*other, now).is_none()
+                && self.end_of_pause(site, *other, now).is_none()
         };
-        (0..self.clients.len()).filter(is_waiting).collect()
+        (0..self.list.len()).filter(is_waiting).collect()
     }
 
     pub(super) fn back_off(&mut self, index: usize, now: Time) {
-        let client = &mut self.clients[index];
+        let client = &mut self.list[index];
         let doubled = Span::from_nanos(FIRST_BACKOFF.as_nanos() << client.failure_count.min(8));
         client.backoff_until =
             now + doubled.min(MAX_BACKOFF).min(Span::from_nanos(self.timeout.as_nanos() / 4));
@@ -139,31 +184,32 @@ impl Servers {
     /// Ends the request of a client, or schedules it again if it is a final read that has failed.
     pub(super) fn end_request(
         &mut self,
+        site: &mut Site,
         index: usize,
         result: Result<Body, Rejection>,
         ctx: &mut NodeContext<'_>,
     ) {
         if let Err(rejection) = &result
-            && self.will_repeat(index, Some(rejection.code), ctx.host_time())
+            && self.will_repeat(site, index, Some(rejection.code), ctx.host_time())
         {
-            let has_had_retries = self.clients[index]
+            let has_had_retries = self.list[index]
                 .request
                 .as_ref()
                 .is_some_and(|request| request.retry_count >= QUICK_RETRIES || request.move_count > 0);
             return if has_had_retries {
-                self.move_request(index, ctx.host_time())
+                self.move_request(site, index, ctx.host_time())
             } else {
-                self.repeat_request(index, ctx.host_time())
+                self.repeat_request(site, index, ctx.host_time())
             };
         }
-        let Some(request) = self.take_request(index) else { return };
+        let Some(request) = self.take_request(site, index) else { return };
         if request.is_final && result.is_ok() {
-            self.outcomes.final_servers.insert(self.clients[index].node);
+            self.outcomes.final_servers.insert(self.list[index].node);
             if request.retry_count > 0 {
-                self.recovered_at = ctx.host_time();
+                site.timeline.recovered_at = ctx.host_time();
             }
             if self.has_own_requests && self.probe_target.is_none() {
-                self.outcomes.own_final_servers.push(self.clients[index].node);
+                self.outcomes.own_final_servers.push(self.list[index].node);
             }
         }
         match result {
@@ -172,111 +218,118 @@ impl Servers {
         }
     }
 
-    fn take_request(&mut self, index: usize) -> Option<OpenRequest> {
-        let mut request = self.clients[index].request.take()?;
+    fn take_request(&mut self, site: &mut Site, index: usize) -> Option<OpenRequest> {
+        let mut request = self.list[index].request.take()?;
         if let Some(id) = request.overdue.take() {
-            self.agenda.withdraw(id);
+            site.agenda.withdraw(id);
         }
         Some(request)
     }
 
     /// Returns whether the request of a client is repeated after an attempt that has ended now, with this error or with a timeout.
-    pub(super) fn will_repeat(&self, index: usize, error: Option<ErrorCode>, now: Time) -> bool {
-        let Some(request) = self.clients[index].request.as_ref().filter(|request| request.is_final) else {
+    pub(super) fn will_repeat(&self, site: &Site, index: usize, error: Option<ErrorCode>, now: Time) -> bool {
+        let Some(request) = self.list[index].request.as_ref().filter(|request| request.is_final) else {
             return false;
         };
         // A follower may refuse forever, if another node serves. A request of the user moves on to that node.
         let is_follower = !self.has_own_requests
             && error.is_some_and(ErrorCode::is_definite)
-            && self.outcomes.final_servers.iter().any(|node| *node != self.clients[index].node)
+            && self.outcomes.final_servers.iter().any(|node| *node != self.list[index].node)
             && request.retry_count >= QUICK_RETRIES;
-        now < self.repeats_until && !is_follower && !error.is_some_and(describes_state)
+        now < site.timeline.repeats_until && !is_follower && !error.is_some_and(describes_state)
     }
 
     /// Repeats a final request of the user on the next node, with a pause after each round. Other requests stay with their node.
-    fn move_request(&mut self, index: usize, now: Time) {
-        let nodes = self.list_reachable();
+    fn move_request(&mut self, site: &mut Site, index: usize, now: Time) {
+        let nodes = site.list_reachable();
         // Nodes without a server share nothing, so none can answer for another.
-        if !self.has_own_requests || self.has_clients_on_nodes() || nodes.len() < 2 {
-            return self.repeat_request(index, now);
+        if !self.has_own_requests || site.has_clients_on_nodes() || nodes.len() < 2 {
+            return self.repeat_request(site, index, now);
         }
-        let Some(mut request) = self.take_request(index) else { return };
+        let Some(mut request) = self.take_request(site, index) else { return };
         request.is_written = false;
         request.move_count += 1;
 
-        let Client { worker, node, name, .. } = self.clients[index];
+        let Client { worker, node, name, .. } = self.list[index];
         let next_node = match self.outcomes.own_final_servers.last() {
             Some(server) if request.move_count == 1 && *server != node && nodes.contains(server) => *server,
             Some(_) | None => nodes.iter().copied().find(|other| *other > node).unwrap_or(nodes[0]),
         };
-        let next = self.find_idle_client(worker, next_node);
-        self.clients[next].name = name;
-        self.prepare_for_final_requests(next, now);
+        let next = self.find_idle_client(site, worker, next_node);
+        self.list[next].name = name;
+        self.prepare_for_final_requests(site, next, now);
         if request.move_count.is_multiple_of(nodes.len()) {
-            self.clients[next].request = Some(request);
-            self.repeat_request(next, now);
+            self.list[next].request = Some(request);
+            self.repeat_request(site, next, now);
         } else {
-            self.schedule_attempt(next, request, now);
+            self.schedule_attempt(site, next, request, now);
         }
     }
 
-    /// Returns the nodes that get requests, without those that have exited or are down forever.
-    pub(super) fn list_reachable(&self) -> Vec<NodeId> {
-        self.list_served().into_iter().filter(|node| !self.is_gone(*node)).collect()
-    }
-
-    fn repeat_request(&mut self, index: usize, now: Time) {
-        let Some(mut request) = self.take_request(index) else { return };
+    fn repeat_request(&mut self, site: &mut Site, index: usize, now: Time) {
+        let Some(mut request) = self.take_request(site, index) else { return };
         self.back_off(index, now);
-        let delay = stretch_pause(SLOW_RETRY_DELAY, now.since(self.settled_at()));
-        let client = &mut self.clients[index];
+        let delay = stretch_pause(SLOW_RETRY_DELAY, now.since(site.timeline.settled_at()));
+        let client = &mut self.list[index];
         let at = if request.retry_count < QUICK_RETRIES { client.backoff_until } else { now + delay };
-        client.backoff_until = at.min(self.repeats_until);
+        client.backoff_until = at.min(site.timeline.repeats_until);
         (request.is_written, request.retry_count) = (false, request.retry_count + 1);
-        self.schedule_attempt(index, request, now);
+        self.schedule_attempt(site, index, request, now);
     }
 
-    fn schedule_attempt(&mut self, index: usize, mut request: OpenRequest, now: Time) {
-        let at = now.max(self.clients[index].backoff_until);
-        self.agenda.add(at, Event::Client(index));
+    fn schedule_attempt(&mut self, site: &mut Site, index: usize, mut request: OpenRequest, now: Time) {
+        let at = now.max(self.list[index].backoff_until);
+        site.agenda.add(at, Event::Client(index));
         // An attempt that is slow, and not stuck, must get its time in the end.
         let timeout =
             Span::from_nanos(self.timeout.as_nanos().saturating_mul(u64::from(request.retry_count) + 1));
-        if request.is_final && at + timeout < self.repeats_until {
-            request.overdue = Some(self.agenda.add(at + timeout, Event::Overdue(index)));
+        if request.is_final && at + timeout < site.timeline.repeats_until {
+            request.overdue = Some(site.agenda.add(at + timeout, Event::Overdue(index)));
         }
-        self.clients[index].request = Some(request);
+        self.list[index].request = Some(request);
     }
 
     /// Records why the request of a client has had no success.
-    pub(super) fn note_failure(&mut self, index: usize, words: String, log: Vec<String>, now: Time) {
-        let Client { name, node, request: Some(request), .. } = &self.clients[index] else { return };
+    pub(super) fn note_failure(
+        &mut self,
+        site: &mut Site,
+        index: usize,
+        words: String,
+        log: Vec<String>,
+        now: Time,
+    ) {
+        let Client { name, node, request: Some(request), .. } = &self.list[index] else { return };
         let failure = FailedRequest { client: *name, node: *node, at: now, words, log };
         self.outcomes.add_failure(type_tag(&request.body.text), failure);
         if request.is_final {
-            self.release_frozen_if_in_the_way(index, now);
+            self.release_frozen_if_in_the_way(site, index, now);
         }
     }
 
     /// Lets a client that runs on the context's node continue.
-    pub(super) fn step_client_on_node(&mut self, index: usize, ctx: &mut NodeContext<'_>) {
-        self.step_client(index, None, ctx);
+    pub(super) fn step_client_on_node(&mut self, site: &mut Site, index: usize, ctx: &mut NodeContext<'_>) {
+        self.step_client(site, index, None, ctx);
         // The others may wait for a lock that it has released. One that then answers has released its own.
-        let mut waiting = self.list_waiting_beside(index, ctx.host_time());
+        let mut waiting = self.list_waiting_beside(site, index, ctx.host_time());
         while !waiting.is_empty() {
             for other in &waiting {
-                self.step_client(*other, None, ctx);
+                self.step_client(site, *other, None, ctx);
             }
-            let still_waiting = self.list_waiting_beside(index, ctx.host_time());
+            let still_waiting = self.list_waiting_beside(site, index, ctx.host_time());
             waiting = if still_waiting.len() < waiting.len() { still_waiting } else { Vec::new() };
         }
-        self.machines.report_disk_use(ctx);
+        site.machines.report_disk_use(ctx);
     }
 
-    pub(super) fn accept_request(&mut self, request: HostedRequest<Body>, ctx: &mut NodeContext<'_>) {
+    pub(super) fn accept_request(
+        &mut self,
+        site: &mut Site,
+        request: HostedRequest<Body>,
+        ctx: &mut NodeContext<'_>,
+    ) {
         let HostedRequest { request: body, call, client: name, worker, is_final } = request;
         let now = ctx.host_time();
-        let node = if is_final { self.choose_final_node(ctx.me()) } else { Some(ctx.me()) };
+        let node = if is_final { self.choose_final_node(site, ctx.me()) } else { Some(ctx.me()) };
         let Some(node) = node else {
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the server has exited");
         };
@@ -285,14 +338,14 @@ impl Servers {
         let chosen = match self.probe_target {
             None => None,
             // To start a process takes real time.
-            Some(ProbeTarget::Servers) => self.clients.iter().position(is_running),
+            Some(ProbeTarget::Servers) => self.list.iter().position(is_running),
             Some(ProbeTarget::Client(index)) => Some(index),
         };
-        let index = chosen.unwrap_or_else(|| self.find_idle_client(worker.0 % self.workers, node));
-        self.clients[index].name = name;
+        let index = chosen.unwrap_or_else(|| self.find_idle_client(site, worker.0 % self.workers, node));
+        self.list[index].name = name;
         if self.probe_target.is_some() {
             // Probes make their own pauses, and measure how long a request takes.
-            self.clients[index].backoff_until = now;
+            self.list[index].backoff_until = now;
         }
 
         let request = OpenRequest {
@@ -304,9 +357,9 @@ impl Servers {
             move_count: 0,
             overdue: None,
         };
-        self.schedule_attempt(index, request, now);
+        self.schedule_attempt(site, index, request, now);
         if is_final && self.probe_target.is_none() {
-            self.prepare_for_final_requests(index, now);
+            self.prepare_for_final_requests(site, index, now);
         }
     }
 
@@ -314,47 +367,47 @@ impl Servers {
     ///
     /// A request of the user needs only one node. It follows the one before it, so that a final read sees a final write,
     /// unless the two are meant for different nodes.
-    fn choose_final_node(&mut self, asked: NodeId) -> Option<NodeId> {
+    fn choose_final_node(&mut self, site: &mut Site, asked: NodeId) -> Option<NodeId> {
         let mut candidates = vec![asked];
         if self.has_own_requests && self.probe_target.is_none() {
             if self.final_node.replace(asked) == Some(asked) {
                 candidates.splice(..0, self.outcomes.own_final_servers.last().copied());
             }
-            candidates.extend(self.list_served());
+            candidates.extend(site.list_served());
         }
-        candidates.into_iter().find(|node| !self.nodes[node.index()].has_left)
+        candidates.into_iter().find(|node| !site.nodes[node.index()].has_left)
     }
 
     /// Gives the final requests of a client a new process after faults. A library that has not recovered says nothing about the server.
-    fn prepare_for_final_requests(&mut self, index: usize, now: Time) {
-        let is_first = !std::mem::replace(&mut self.clients[index].has_had_final_request, true);
-        if is_first && !self.has_clients_on_nodes() && !self.faults.is_empty() {
-            self.replace_process(index, now);
+    fn prepare_for_final_requests(&mut self, site: &mut Site, index: usize, now: Time) {
+        let is_first = !std::mem::replace(&mut self.list[index].has_had_final_request, true);
+        if is_first && !site.has_clients_on_nodes() && !site.faults.list.is_empty() {
+            self.replace_process(site, index, now);
         }
     }
 
     /// Ends a call that its client has not answered in time.
-    pub(super) fn give_up_request(&mut self, call: &Call, ctx: &NodeContext<'_>) {
+    pub(super) fn give_up_request(&mut self, site: &mut Site, call: &Call, ctx: &NodeContext<'_>) {
         let has_call = |client: &Client| client.request.as_ref().is_some_and(|request| request.call == *call);
-        let Some(index) = self.clients.iter().position(has_call) else { return };
-        self.time_out_client(index, ctx.host_time());
-        self.take_request(index);
-        self.wake_clients_on(ctx.me(), ctx.host_time());
+        let Some(index) = self.list.iter().position(has_call) else { return };
+        self.time_out_client(site, index, ctx.host_time());
+        self.take_request(site, index);
+        self.wake_clients_on(site, ctx.me(), ctx.host_time());
     }
 
     /// Repeats a final read with a new process, because its client has not answered in time.
-    pub(super) fn repeat_overdue_request(&mut self, index: usize, ctx: &NodeContext<'_>) {
+    pub(super) fn repeat_overdue_request(&mut self, site: &mut Site, index: usize, ctx: &NodeContext<'_>) {
         let now = ctx.host_time();
-        if self.will_repeat(index, None, now) {
-            self.time_out_client(index, now);
-            self.move_request(index, now);
-            self.wake_clients_on(ctx.me(), now);
+        if self.will_repeat(site, index, None, now) {
+            self.time_out_client(site, index, now);
+            self.move_request(site, index, now);
+            self.wake_clients_on(site, ctx.me(), now);
         }
     }
 
     /// Records that a client has not answered the request that it has got, and ends its process unless that must recover.
-    fn time_out_client(&mut self, index: usize, now: Time) {
-        let client = &self.clients[index];
+    fn time_out_client(&mut self, site: &mut Site, index: usize, now: Time) {
+        let client = &self.list[index];
         let is_written = client.request.as_ref().is_some_and(|request| request.is_written);
         if let Some(ClientProcess { traced, .. }) = client.process.as_ref().filter(|_| is_written) {
             let log = traced.process.stderr_log.last_lines();
@@ -362,26 +415,26 @@ impl Servers {
                 [] if traced.tracer.is_reading_stdin() => {
                     "waited for the next request without a response to this one; print one line for each request, and flush stdout".to_owned()
                 }
-                [] if self.deployment.clients.http.is_some() => {
+                [] if site.deployment.clients.http.is_some() => {
                     format!("got no HTTP response within {}", format_span(self.timeout))
                 }
                 [] => format!("printed no response within {} (--timeout)", format_span(self.timeout)),
                 output => format!("printed {} without an end of line", shorten_line(output)),
             };
-            if self.client_kind == ClientKind::Command {
+            if self.kind == ClientKind::Command {
                 self.outcomes
                     .logs_of_failure
                     .push((format!("The output of {} ends with", client.name), log.clone()));
             }
-            self.note_failure(index, words, log, now);
-            self.handle_silent_process(index, now);
+            self.note_failure(site, index, words, log, now);
+            self.handle_silent_process(site, index, now);
         }
     }
 
     /// Kills the clients that run on a node which goes down.
-    pub(super) fn kill_clients_on_node(&mut self, ctx: &mut NodeContext<'_>) {
-        let (me, are_on_nodes) = (ctx.me(), self.has_clients_on_nodes());
-        for client in self.clients.iter_mut().filter(|client| are_on_nodes && client.node == me) {
+    pub(super) fn kill_clients_on_node(&mut self, site: &Site, ctx: &mut NodeContext<'_>) {
+        let (me, are_on_nodes) = (ctx.me(), site.has_clients_on_nodes());
+        for client in self.list.iter_mut().filter(|client| are_on_nodes && client.node == me) {
             client.process = None;
             if let Some(request) = client.request.take_if(|request| request.is_written) {
                 ctx.reject(request.call, ErrorCode::Crash, "the client went down with its node");

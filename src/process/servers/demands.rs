@@ -4,12 +4,13 @@
 
 use rumormill_core::internal::ProblemKind;
 
-use super::Servers;
+use super::checks::Checks;
 use super::http_errors::describe_http_error;
 use super::latest_in::Registers;
 use super::once_in::Comparison;
 use super::once_in::places::Places;
 use super::once_in::records::IdFinder;
+use super::site::Site;
 use super::writes::{Fate, IsDue, Write, list_writes};
 use crate::base::id::NodeId;
 use crate::base::text::printable;
@@ -25,7 +26,7 @@ use crate::workload::{Entry, Outcome, Phase, Problem, Reason};
 
 mod listing;
 
-pub(super) use listing::{Listing, Part, accept_unknown_key};
+pub(super) use listing::{Listing, Part, accept_unknown_key, list_responses};
 
 /// Number of writes that must fail before the first fault to show that the test is set up wrongly.
 const MIN_EARLY_FAILURES: usize = 3;
@@ -57,11 +58,12 @@ pub(super) enum Objection {
     },
 }
 
-impl Servers {
+impl Checks {
     /// Fails unless each listing is what the check with this name demands. Otherwise says why the pass proves little, if it
     /// does, in words that follow the name.
     pub(super) fn judge_listings(
         &self,
+        site: &Site,
         name: &str,
         check: &Check,
         listings: &[Listing],
@@ -70,9 +72,9 @@ impl Servers {
     ) -> Result<Option<String>, Box<CheckFailure>> {
         let mut doubt = None;
         for listing in listings {
-            let result = self.judge_listing(name, check, listing, history, grace);
+            let result = self.judge_listing(site, name, check, listing, history, grace);
             let nodes = Vec::from_iter(listing.node);
-            let own_doubt = result.map_err(|objection| self.to_failure(name, check, objection, nodes))?;
+            let own_doubt = result.map_err(|objection| to_failure(site, name, check, objection, nodes))?;
             doubt = doubt.or(own_doubt).or(listing.doubt.clone());
         }
         if !check.equal || check.request().is_none() {
@@ -81,7 +83,7 @@ impl Servers {
 
         let Some((first, others)) = listings.split_first() else { return Ok(doubt) };
         if let Some((mismatch, nodes)) = others.iter().find_map(|other| first.find_difference(other, check)) {
-            return Err(self.to_failure(name, check, Objection::Mismatch(mismatch), nodes));
+            return Err(to_failure(site, name, check, Objection::Mismatch(mismatch), nodes));
         }
         let words = if others.is_empty() {
             Some("only one node was left, so there was nothing to compare")
@@ -91,49 +93,16 @@ impl Servers {
         Ok(doubt.or(words.map(|words| format!("may prove nothing: {words}"))))
     }
 
-    fn to_failure(
-        &self,
-        name: &str,
-        check: &Check,
-        objection: Objection,
-        nodes: Vec<NodeId>,
-    ) -> Box<CheckFailure> {
-        let to_sentence = |text: &str| printable(&self.run.secrets.mask(text));
-        match objection {
-            Objection::Mismatch(Mismatch { mut text, identity, cited, outlook }) => {
-                if let Some(command) = check.command() {
-                    text += &format!(". The check runs `{}`", shorten(&to_one_line(command)));
-                }
-                let problem =
-                    Problem::new(ProblemKind::Check.with_detail(&printable(name)), to_sentence(&text));
-                Box::new(CheckFailure { problem, identity: identity.to_owned(), cited, nodes, outlook })
-            }
-            Objection::Unclear { mut text, advice, outlook } => {
-                if !advice.is_empty() {
-                    text += &format!(". {}", self.deployment.advise(&format!("checks.{name}"), &advice));
-                }
-                let text = to_sentence(&format!("the check {name} has not passed: {text}"));
-                let problem = Problem::new(ViolationKind::UndecidedCheck, text);
-                Box::new(CheckFailure {
-                    problem,
-                    identity: printable(name),
-                    cited: Vec::new(),
-                    nodes: Vec::new(),
-                    outlook,
-                })
-            }
-        }
-    }
-
     fn judge_listing(
         &self,
+        site: &Site,
         name: &str,
         check: &Check,
         listing: &Listing,
         history: &[Entry<Body, Body>],
         grace: &Grace,
     ) -> Result<Option<String>, Objection> {
-        if let Baseline::Recording(listed) = &self.run.baseline {
+        if let Baseline::Recording(listed) = &site.run.baseline {
             return record_listing(&mut lock(listed), name, check, listing, history).map(|()| None);
         }
         if let Some(objection) = listing.describe_gap(check) {
@@ -145,13 +114,14 @@ impl Servers {
                 listing.compare_with(expected).map(Objection::Mismatch).map_or(Ok(None), Err)
             }
             Demand::OnceIn { .. } | Demand::LatestIn { .. } => {
-                self.judge_writes(name, check, listing, history, grace)
+                self.judge_writes(site, name, check, listing, history, grace)
             }
         }
     }
 
     fn judge_writes(
         &self,
+        site: &Site,
         name: &str,
         check: &Check,
         listing: &Listing,
@@ -169,14 +139,14 @@ impl Servers {
             let is_late = if write.phase == Phase::Final {
                 write.node != read.node
             } else {
-                write.invoked.at > self.storm_end
+                write.invoked.at > site.timeline.storm_end
             };
-            let due = if is_late { write.completed.at + self.settle } else { write.completed.at };
+            let due = if is_late { write.completed.at + site.timeline.settle } else { write.completed.at };
             due <= read.invoked.at
         };
-        let writes = self.list_own_writes(name, check, history, &is_due);
+        let writes = list_own_writes(site, name, check, history, &is_due);
 
-        let (writes, outputs, has_faults) = (&writes[..], &listing.pages()[..], self.has_faults());
+        let (writes, outputs, has_faults) = (&writes[..], &listing.pages()[..], site.has_faults());
         let objection = if matches!(check.demand, Demand::OnceIn { .. }) {
             let may_have_more_pages =
                 listing.parts.iter().all(|part| part.read.is_some() && part.pages.len() == 1);
@@ -203,7 +173,7 @@ impl Servers {
         };
         match objection {
             Some(Objection::Mismatch(mut mismatch)) => {
-                if let Some(objection) = self.find_wrong_ids(check, listing, writes) {
+                if let Some(objection) = find_wrong_ids(site, check, listing, writes) {
                     return Err(objection);
                 }
                 let write = writes.iter().find(|write| mismatch.cited.contains(&write.position));
@@ -224,75 +194,20 @@ impl Servers {
             return Ok(Some(format!("may prove nothing: {words}")));
         }
         let entries = Vec::from_iter(writes.iter().map(|write| &history[write.position]));
-        let text = self.describe_missing_writes(&entries);
-        if self.may_lack_writes(&entries) {
+        let text = describe_missing_writes(site, &entries);
+        if self.may_lack_writes(site, &entries) {
             Ok(Some(format!("may prove nothing: {}", printable(&text))))
         } else {
             Err(Objection::Unclear { text, advice: String::new(), outlook: Outlook::Final })
         }
     }
 
-    fn has_faults(&self) -> bool {
-        !self.faults.is_empty() || self.has_unlisted_faults
-    }
-
-    /// Returns the writes that a check looks for.
-    fn list_own_writes(
-        &self,
-        name: &str,
-        check: &Check,
-        history: &[Entry<Body, Body>],
-        is_due: IsDue<'_>,
-    ) -> Vec<Write> {
-        let mut writes = list_writes(history, check.of(), is_due);
-        if let (Baseline::Known(listed), None) = (&self.run.baseline, check.of()) {
-            writes.retain(|write| listed.belongs_to(name, &write.kind, write.key.as_ref(), self.deployment));
-        }
-        writes
-    }
-
-    /// Describes an `ids` that selects no id, although the listing has some.
-    fn find_wrong_ids(&self, check: &Check, listing: &Listing, writes: &[Write]) -> Option<Objection> {
-        let ids = check.layout.ids.as_ref()?;
-        let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
-        let pages = listing.pages();
-        let missed = finder.count_listed(&pages, None);
-        let has_enough = !self.has_faults() || missed.len() >= MIN_MISSED_IDS;
-        if !has_enough || !finder.count_listed(&pages, Some(ids)).is_empty() {
-            return None;
-        }
-        let id = missed.keys().next()?;
-        let page = pages.iter().find(|page| page.contains(id))?;
-        Some(Objection::Unclear {
-            text: format!("`{ids}` selects no id in {}: {}", listing.name, shorten(&to_one_line(page))),
-            advice: format!("correct `ids`, as in ids = '{}'", Places::find(id, &pages).suggest()),
-            outlook: Outlook::Final,
-        })
-    }
-
-    fn describe_missing_writes(&self, writes: &[&Entry<Body, Body>]) -> String {
-        let Some(first) = writes.first() else {
-            return "the run has no write with an `id` for it, so it had nothing to look for".to_owned();
-        };
-        let outcome = match &first.outcome {
-            Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
-                describe_http_error(self.deployment, &first.request, error)
-            }
-            Outcome::Ok(_) => "succeeded too late".to_owned(),
-            Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => "timed out".to_owned(),
-        };
-        format!(
-            "there is no acknowledged write to look for. The first `{}` {outcome}",
-            shorten(&type_tag(&first.request.text))
-        )
-    }
-
     /// Returns whether a test that is set up correctly may have only these writes, of which none was acknowledged in time.
     ///
     /// Shrinking leaves few requests, which a fixed server may be right to fail. Such a saved failure must be able to pass.
-    fn may_lack_writes(&self, writes: &[&Entry<Body, Body>]) -> bool {
+    fn may_lack_writes(&self, site: &Site, writes: &[&Entry<Body, Body>]) -> bool {
         let is_early =
-            |write: &&&Entry<Body, Body>| self.faults.iter().all(|fault| write.completed.at < fault.at);
+            |write: &&&Entry<Body, Body>| site.faults.list.iter().all(|fault| write.completed.at < fault.at);
         let has_no_route = |write: &&Entry<Body, Body>| match &write.outcome {
             Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
                 HttpError::of(&write.request.text, error)
@@ -300,11 +215,95 @@ impl Servers {
             }
             Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => false,
         };
-        self.checks.is_load_shrunk
+        self.is_load_shrunk
             && writes.len() <= MAX_FAILED_WRITES
             && writes.iter().filter(is_early).count() < MIN_EARLY_FAILURES
             && !writes.iter().any(has_no_route)
     }
+}
+
+fn to_failure(
+    site: &Site,
+    name: &str,
+    check: &Check,
+    objection: Objection,
+    nodes: Vec<NodeId>,
+) -> Box<CheckFailure> {
+    let to_sentence = |text: &str| printable(&site.run.secrets.mask(text));
+    match objection {
+        Objection::Mismatch(Mismatch { mut text, identity, cited, outlook }) => {
+            if let Some(command) = check.command() {
+                text += &format!(". The check runs `{}`", shorten(&to_one_line(command)));
+            }
+            let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), to_sentence(&text));
+            Box::new(CheckFailure { problem, identity: identity.to_owned(), cited, nodes, outlook })
+        }
+        Objection::Unclear { mut text, advice, outlook } => {
+            if !advice.is_empty() {
+                text += &format!(". {}", site.deployment.advise(&format!("checks.{name}"), &advice));
+            }
+            let text = to_sentence(&format!("the check {name} has not passed: {text}"));
+            let problem = Problem::new(ViolationKind::UndecidedCheck, text);
+            Box::new(CheckFailure {
+                problem,
+                identity: printable(name),
+                cited: Vec::new(),
+                nodes: Vec::new(),
+                outlook,
+            })
+        }
+    }
+}
+
+/// Returns the writes that a check looks for.
+fn list_own_writes(
+    site: &Site,
+    name: &str,
+    check: &Check,
+    history: &[Entry<Body, Body>],
+    is_due: IsDue<'_>,
+) -> Vec<Write> {
+    let mut writes = list_writes(history, check.of(), is_due);
+    if let (Baseline::Known(listed), None) = (&site.run.baseline, check.of()) {
+        writes.retain(|write| listed.belongs_to(name, &write.kind, write.key.as_ref(), site.deployment));
+    }
+    writes
+}
+
+/// Describes an `ids` that selects no id, although the listing has some.
+fn find_wrong_ids(site: &Site, check: &Check, listing: &Listing, writes: &[Write]) -> Option<Objection> {
+    let ids = check.layout.ids.as_ref()?;
+    let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
+    let pages = listing.pages();
+    let missed = finder.count_listed(&pages, None);
+    let has_enough = !site.has_faults() || missed.len() >= MIN_MISSED_IDS;
+    if !has_enough || !finder.count_listed(&pages, Some(ids)).is_empty() {
+        return None;
+    }
+    let id = missed.keys().next()?;
+    let page = pages.iter().find(|page| page.contains(id))?;
+    Some(Objection::Unclear {
+        text: format!("`{ids}` selects no id in {}: {}", listing.name, shorten(&to_one_line(page))),
+        advice: format!("correct `ids`, as in ids = '{}'", Places::find(id, &pages).suggest()),
+        outlook: Outlook::Final,
+    })
+}
+
+fn describe_missing_writes(site: &Site, writes: &[&Entry<Body, Body>]) -> String {
+    let Some(first) = writes.first() else {
+        return "the run has no write with an `id` for it, so it had nothing to look for".to_owned();
+    };
+    let outcome = match &first.outcome {
+        Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
+            describe_http_error(site.deployment, &first.request, error)
+        }
+        Outcome::Ok(_) => "succeeded too late".to_owned(),
+        Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => "timed out".to_owned(),
+    };
+    format!(
+        "there is no acknowledged write to look for. The first `{}` {outcome}",
+        shorten(&type_tag(&first.request.text))
+    )
 }
 
 /// Records the types of the writes that a check lists. It fails while there is none, so that a slow system gets more time.

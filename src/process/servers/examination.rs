@@ -83,11 +83,11 @@ impl<'a, 'c> Examiner<'a, 'c> {
         cluster: &'a mut Cluster<'c>,
     ) -> Examiner<'a, 'c> {
         let mut locked = lock(servers);
-        locked.probe_target = Some(ProbeTarget::Servers);
+        locked.clients.probe_target = Some(ProbeTarget::Servers);
         Examiner {
             servers,
-            deployment: locked.deployment,
-            patience: locked.patience,
+            deployment: locked.site.deployment,
+            patience: locked.site.timeline.patience,
             run,
             cluster,
             result: Examination::default(),
@@ -96,6 +96,11 @@ impl<'a, 'c> Examiner<'a, 'c> {
 
     fn servers(&self) -> MutexGuard<'a, Servers> {
         lock(self.servers)
+    }
+
+    /// Lends the servers to a call that needs two of their parts.
+    fn with_servers<T>(&self, call: impl FnOnce(&mut Servers) -> T) -> T {
+        call(&mut self.servers())
     }
 
     fn now(&self) -> Time {
@@ -140,7 +145,7 @@ impl<'a, 'c> Examiner<'a, 'c> {
             std::iter::successors(Some(self.now() + REQUEST_INTERVAL), |time| Some(*time + REQUEST_INTERVAL));
         let targets = Vec::from_iter(times.zip(nodes.iter().copied()));
         let entries = self.cluster.ask(request, self.run.judge.effect(request), &targets, timeout);
-        if self.servers().outcomes.exit_after_duplicate.is_some() {
+        if self.servers().site.duplicates.first_exit.is_some() {
             return Err(Stopped);
         }
         entries.ok_or(Stopped)
@@ -148,14 +153,14 @@ impl<'a, 'c> Examiner<'a, 'c> {
 
     /// Says how long a system has needed, if that was much longer than `settle`.
     fn warn_of_slow_recovery(&mut self) {
-        let mut servers = self.servers();
-        let needed = servers.recovered_at.since(self.run.past.storm_end.max(servers.healed_at));
+        let site = &mut self.servers().site;
+        let needed = site.timeline.recovered_at.since(site.timeline.storm_end.max(site.timeline.healed_at));
         if needed > self.run.scenario.settle + RECOVERY_TIME && self.result.failures.is_empty() {
             let text = format!(
                 "the system worked again only {} after the faults; to demand that sooner, lower `patience`",
                 format_span(needed)
             );
-            servers.run.check_warnings.push((text, WarningKind::of(&"slow recovery")));
+            site.run.check_warnings.push((text, WarningKind::of(&"slow recovery")));
         }
     }
 }

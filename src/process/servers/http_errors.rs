@@ -1,6 +1,6 @@
 //! Explains the errors of the built-in HTTP client, and finds those that show a mistake in the system file and not in the server.
 
-use super::Servers;
+use super::site::Site;
 use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::deployment::Deployment;
@@ -46,40 +46,35 @@ fn count_successes(entry: &Entry<Body, Body>) -> usize {
     }
 }
 
-impl Servers {
-    /// Ends a run without a verdict if a `keep` has never found its value, or if the server has hung up on every request.
-    pub(super) fn report_wrong_template(&mut self, history: &[Entry<Body, Body>], now: Time) {
-        if self.deployment.clients.http.is_none() || self.run.first_violation().is_some() {
-            return;
-        }
-        let is_early =
-            |entry: &&Entry<Body, Body>| self.faults.iter().all(|fault| entry.completed.at < fault.at);
-        let has_answer = history.iter().any(|entry| {
-            matches!(entry.outcome, Outcome::Ok(_))
-                || find_error(entry).is_some_and(|(_, error)| error.status().is_some())
-        });
-        let describe = |entry: &Entry<Body, Body>| {
-            let (rejection, error) = find_error(entry)?;
-            let kind = type_tag(&entry.request.text);
-            let words = if has_answer {
-                let lacks_value = matches!(error.cause.objection(), Some(Objection::NoValue(_)));
-                let got_further = |other: &Entry<Body, Body>| {
-                    count_successes(other) > count_successes(entry) && type_tag(&other.request.text) == kind
-                };
-                if !lacks_value
-                    || matches!(error.stage, Stage::Login { .. })
-                    || history.iter().any(got_further)
-                {
-                    return None;
-                }
-                describe_http_error(self.deployment, &entry.request, rejection)
-            } else {
-                quote(rejection, Some(self.deployment.advise_on_silence(&error)?))
+/// Ends a run without a verdict if a `keep` has never found its value, or if the server has hung up on every request.
+pub(super) fn report_wrong_template(site: &mut Site, history: &[Entry<Body, Body>], now: Time) {
+    if site.deployment.clients.http.is_none() || site.run.first_violation().is_some() {
+        return;
+    }
+    let is_early =
+        |entry: &&Entry<Body, Body>| site.faults.list.iter().all(|fault| entry.completed.at < fault.at);
+    let has_answer = history.iter().any(|entry| {
+        matches!(entry.outcome, Outcome::Ok(_))
+            || find_error(entry).is_some_and(|(_, error)| error.status().is_some())
+    });
+    let describe = |entry: &Entry<Body, Body>| {
+        let (rejection, error) = find_error(entry)?;
+        let kind = type_tag(&entry.request.text);
+        let words = if has_answer {
+            let lacks_value = matches!(error.cause.objection(), Some(Objection::NoValue(_)));
+            let got_further = |other: &Entry<Body, Body>| {
+                count_successes(other) > count_successes(entry) && type_tag(&other.request.text) == kind
             };
-            Some((entry.node, printable(&format!("no `{}` succeeded. The first {words}", shorten(&kind)))))
+            if !lacks_value || matches!(error.stage, Stage::Login { .. }) || history.iter().any(got_further) {
+                return None;
+            }
+            describe_http_error(site.deployment, &entry.request, rejection)
+        } else {
+            quote(rejection, Some(site.deployment.advise_on_silence(&error)?))
         };
-        if let Some((node, text)) = history.iter().filter(is_early).find_map(describe) {
-            self.report_with_logs(node, now, ViolationKind::NoSuccess, text, Vec::new());
-        }
+        Some((entry.node, printable(&format!("no `{}` succeeded. The first {words}", shorten(&kind)))))
+    };
+    if let Some((node, text)) = history.iter().filter(is_early).find_map(describe) {
+        site.report_with_logs(node, now, ViolationKind::NoSuccess, text, Vec::new());
     }
 }

@@ -2,8 +2,9 @@
 
 use rumormill_core::internal::WarningKind;
 
-use super::Servers;
+use super::clients::Clients;
 use super::readiness::describe_listeners;
+use super::site::Site;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::rounded::format_time;
@@ -32,15 +33,12 @@ pub(super) struct FailedRequest {
     pub(super) log: Vec<String>,
 }
 
-/// What a warning about clients or servers is about.
+/// What a warning about clients is about.
 #[derive(Hash)]
 enum Concern {
-    UnreadyServer,
     FailedFinalRequest,
     NoSuccess { request_type: String },
     ClientExits,
-    ServerErrors,
-    UnfinishedUpgrade,
     ErrorInSuccess,
     NoNetwork,
 }
@@ -54,10 +52,6 @@ pub(super) struct Outcomes {
     pub(super) final_servers: IndexSet<NodeId>,
     /// The node that has served each of the user's final requests, in their order.
     pub(super) own_final_servers: Vec<NodeId>,
-    /// Whether probes repeat requests that programs may not expect twice.
-    pub(super) may_have_duplicates: bool,
-    /// The first exit or crash since then. It ends the probes, and fails no run.
-    pub(super) exit_after_duplicate: Option<String>,
     /// The first response that has the key `error`, but counts as a success.
     pub(super) error_in_success: Option<String>,
     /// The first other node to which a client on a node has tried to send a packet.
@@ -70,9 +64,6 @@ pub(super) struct Outcomes {
     pub(super) last_failures: IndexMap<NodeId, (Time, String)>,
     exit_count: u64,
     first_exit: String,
-    /// The number of servers that a role has let end with an error, for good or without a fault, and the first of them.
-    server_errors: Option<(u64, String)>,
-    pub(super) warnings: Vec<String>,
     /// Logs with their headings, to be quoted if the run fails.
     pub(super) logs_of_failure: Vec<(String, Vec<String>)>,
 }
@@ -98,12 +89,6 @@ impl Outcomes {
         self.failures.entry(request_type).or_insert((0, failure)).0 += 1;
     }
 
-    pub(super) fn add_server_error(&mut self, node: NodeId, words: &str, now: Time) {
-        self.server_errors
-            .get_or_insert_with(|| (0, format!("at {}, {node} {words}", format_time(now))))
-            .0 += 1;
-    }
-
     pub(super) fn add_exit(&mut self, client: ClientId, words: &str, now: Time) {
         if self.exit_count == 0 {
             self.first_exit = format!("at {}, {client} {words}", format_time(now));
@@ -112,29 +97,29 @@ impl Outcomes {
     }
 }
 
-impl Servers {
+impl Clients {
     /// Returns whether no request has succeeded, and the first one failed before any fault. Then the test is set up wrongly, and waiting for
     /// a recovery does not help.
-    pub(super) fn has_only_failed_without_faults(&self) -> bool {
-        let is_before_faults = |at: Time| self.faults.iter().all(|fault| fault.at > at);
+    pub(super) fn has_only_failed_without_faults(&self, site: &Site) -> bool {
+        let is_before_faults = |at: Time| site.faults.list.iter().all(|fault| fault.at > at);
         self.outcomes.successes.is_empty()
             && self.outcomes.failures.first().is_some_and(|(_, (_, first))| is_before_faults(first.at))
     }
 
     /// Returns whether the clients are evidently unable to answer.
-    pub(super) fn have_clients_never_answered(&self, now: Time) -> bool {
+    pub(super) fn have_clients_never_answered(&self, site: &Site, now: Time) -> bool {
         !self.outcomes.has_response
             && self.outcomes.failures.values().map(|(count, _)| count).sum::<u64>()
                 >= MIN_FAILURES_FOR_WARNING
             && now >= Time::ZERO + MAX_SILENCE
-            && self.faults.iter().all(|fault| fault.period(self.storm_end).0 > now)
+            && site.faults.list.iter().all(|fault| fault.period(site.timeline.storm_end).0 > now)
     }
 
     /// Says why the packets of a client have gone nowhere, if it runs on a node and has sent any.
-    fn explain_missing_network(&self) -> Option<String> {
+    fn explain_missing_network(&self, site: &Site) -> Option<String> {
         let node = self.outcomes.unreachable_node?;
-        let own = self.deployment.role_name(self.deployment.served_role());
-        let other = self.deployment.role_name(self.roles[node.index()]);
+        let own = site.deployment.role_name(site.deployment.served_role());
+        let other = site.deployment.role_name(site.roles[node.index()]);
         Some(format!(
             "clients run on the nodes of `{own}` and have no network there, but one sent a packet to {node}; \
              set clients.talk_to = \"{other}\", or give `{own}` a `run`"
@@ -142,14 +127,14 @@ impl Servers {
     }
 
     /// Returns a sentence on how a client reaches a node, after a full stop, or "".
-    fn advise_on_connecting(&self, node: NodeId) -> String {
-        let listeners = &self.nodes[node.index()].listeners;
+    fn advise_on_connecting(&self, site: &Site, node: NodeId) -> String {
+        let listeners = &site.nodes[node.index()].listeners;
         let words = describe_listeners(listeners);
-        if self.has_clients_on_nodes() {
-            self.explain_missing_network().map(|text| format!(". The {text}")).unwrap_or_default()
+        if site.has_clients_on_nodes() {
+            self.explain_missing_network(site).map(|text| format!(". The {text}")).unwrap_or_default()
         } else if !listeners.is_empty() && listeners.iter().all(|address| address.ip().is_loopback()) {
             format!(". Clients have hosts of their own, but {node} only {words}: let it listen on 0.0.0.0")
-        } else if self.nodes[node.index()].has_client_packets {
+        } else if site.nodes[node.index()].has_client_packets {
             format!(". {node} {words}")
         } else {
             format!(
@@ -159,38 +144,32 @@ impl Servers {
     }
 
     /// Reports a run in which requests have failed, and none has succeeded.
-    pub(super) fn report_no_success(&mut self, now: Time) {
+    pub(super) fn report_no_success(&mut self, site: &mut Site, now: Time) {
         let outcomes = &self.outcomes;
-        let can_fail = self.has_only_failed_without_faults() && self.client_kind == ClientKind::Lines;
+        let can_fail = self.has_only_failed_without_faults(site) && self.kind == ClientKind::Lines;
         let Some((request_type, (_, first))) = outcomes.failures.first().filter(|_| can_fail) else { return };
         let FailedRequest { client, node, at, words, log } = first;
         let text = format!(
             "no request succeeded. At {}, after `{request_type}`, the client {client} {}{}",
             format_time(*at),
             words.trim_end_matches('.'),
-            self.advise_on_connecting(*node)
+            self.advise_on_connecting(site, *node)
         );
         let (node, logs) = (*node, vec![(format!("The stderr of {client} ends with"), log.clone())]);
-        self.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
+        site.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
     }
 
     /// Returns the warnings about the clients of a run. `unanswered` has the nodes of the final requests that have failed.
-    pub(super) fn explain_outcomes(&mut self, ended: Time, unanswered: &[NodeId]) -> Warnings {
-        self.report_no_success(ended);
-        if self.run.first_violation().is_some() {
-            return Vec::new();
-        }
+    pub(super) fn explain_outcomes(&mut self, site: &mut Site, unanswered: &[NodeId]) -> Warnings {
         let log = std::mem::take(&mut self.outcomes.logs_of_failure).into_iter().next();
-        let Outcomes { successes, failures, last_failures, exit_count, first_exit, warnings, .. } =
-            &self.outcomes;
-        let mut warnings: Vec<_> =
-            warnings.iter().map(|text| (text.clone(), Concern::UnreadyServer)).collect();
+        let Outcomes { successes, failures, last_failures, exit_count, first_exit, .. } = &self.outcomes;
+        let mut warnings = Vec::new();
         if let Some((node, (at, text))) =
             unanswered.iter().find_map(|node| Some((node, last_failures.get(node)?)))
         {
             let advice = match successes.is_empty() {
-                true => self.advise_on_connecting(*node),
-                false => format!(". {}", self.patience.advise_on_recovery()),
+                true => self.advise_on_connecting(site, *node),
+                false => format!(". {}", site.timeline.patience.advise_on_recovery()),
             };
             let text = format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at));
             warnings.push((text, Concern::FailedFinalRequest));
@@ -208,21 +187,14 @@ impl Servers {
             );
             warnings.push((text, Concern::ErrorInSuccess));
         }
-        warnings.extend(self.explain_missing_network().map(|text| (text, Concern::NoNetwork)));
+        warnings.extend(self.explain_missing_network(site).map(|text| (text, Concern::NoNetwork)));
         if *exit_count > 0 {
             let text =
                 format!("clients exited during {}, first {first_exit}", format_count(*exit_count, "request"));
             warnings.push((text, Concern::ClientExits));
         }
-        if let Some((count, first)) = &self.outcomes.server_errors {
-            let text = format!("{} ended with an error, first {first}", format_count(*count, "server"));
-            warnings.push((text, Concern::ServerErrors));
-        }
-        if let Some(node) = self.upgrades.front() {
-            warnings.push((format!("the upgrade never reached {node}"), Concern::UnfinishedUpgrade));
-        }
         if let Some((heading, lines)) = log {
-            self.run.incidents.add_quote(heading, lines);
+            site.run.incidents.add_quote(heading, lines);
         }
         warnings.into_iter().map(|(text, concern)| (text, WarningKind::of(&concern))).collect()
     }

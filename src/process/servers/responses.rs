@@ -3,12 +3,14 @@
 use rumormill_core::internal::{LineKind, ProcessEnd, describes_state};
 
 use super::client_processes::ClientProcess;
-use super::clients::Client;
+use super::clients::{Client, Clients};
 use super::demands::accept_unknown_key;
+use super::exits::is_fatal;
 use super::http_errors::describe_http_error;
 use super::scripts::advise_on_shell_status;
+use super::site::Site;
 use super::tasks::without_byte_order_mark;
-use super::{Servers, write_to_log};
+use super::write_to_log;
 use crate::base::rounded::format_time;
 use crate::node::{ErrorCode, Rejection};
 use crate::process::ErasedWorkload;
@@ -54,35 +56,41 @@ fn has_error_key(line: &[u8]) -> bool {
     !is_set("type") && ["error", "Error", "err", "exception"].into_iter().any(is_set)
 }
 
-impl Servers {
-    pub(super) fn handle_client_line(&mut self, index: usize, line: &[u8], ctx: &mut NodeContext<'_>) {
+impl Clients {
+    pub(super) fn handle_client_line(
+        &mut self,
+        site: &mut Site,
+        index: usize,
+        line: &[u8],
+        ctx: &mut NodeContext<'_>,
+    ) {
         let line = without_byte_order_mark(line);
         if line.trim_ascii().is_empty() {
             return;
         }
-        if self.deployment.clients.http.is_some()
+        if site.deployment.clients.http.is_some()
             && let Some(SecretsLine { secrets }) = SecretsLine::parse(line)
         {
-            return secrets.iter().for_each(|secret| self.run.secrets.add(secret));
+            return secrets.iter().for_each(|secret| site.run.secrets.add(secret));
         }
-        let (me, now, judge) = (ctx.me(), ctx.host_time(), self.run.judge);
-        let name = self.clients[index].name;
-        self.run.log(LineKind::Sent, &[format!("{name}: ").as_bytes(), line].concat(), ctx);
-        if self.stop_awaiting_late_response(index, now) {
+        let (me, now, judge) = (ctx.me(), ctx.host_time(), site.run.judge);
+        let name = self.list[index].name;
+        site.run.log(LineKind::Sent, &[format!("{name}: ").as_bytes(), line].concat(), ctx);
+        if self.stop_awaiting_late_response(site, index, now) {
             return;
         }
-        let client = &mut self.clients[index];
+        let client = &mut self.list[index];
         let log = |client: &Client| {
             client.process.as_ref().map(|process| process.traced.process.stderr_log.last_lines())
         };
         let parsed = match client.request.as_ref().filter(|request| request.is_written) {
             Some(request) => parse_client_line(judge, &request.body, line)
                 .map(|result| {
-                    result.map_err(|error| Rejection { text: self.run.secrets.mask(&error.text), ..error })
+                    result.map_err(|error| Rejection { text: site.run.secrets.mask(&error.text), ..error })
                 })
                 .map(|result| match result {
                     Err(error) if request.is_final => {
-                        accept_unknown_key(self.deployment, &request.body, error)
+                        accept_unknown_key(site.deployment, &request.body, error)
                     }
                     result => result,
                 })
@@ -98,9 +106,9 @@ impl Servers {
                 match &result {
                     Err(rejection) if !describes_state(rejection.code) => {
                         let words = if let Some(request) = &client.request
-                            && self.deployment.clients.http.is_some()
+                            && site.deployment.clients.http.is_some()
                         {
-                            describe_http_error(self.deployment, &request.body, rejection)
+                            describe_http_error(site.deployment, &request.body, rejection)
                         } else {
                             let text = shorten_line(rejection.text.as_bytes());
                             let colon = if text.is_empty() { "" } else { ": " };
@@ -110,7 +118,7 @@ impl Servers {
                         if client.request.as_ref().is_some_and(|request| !request.is_final) {
                             client.failure_count = 0;
                         }
-                        self.note_failure(index, words, log, now);
+                        self.note_failure(site, index, words, log, now);
                     }
                     Ok(_) | Err(_) => {
                         client.failure_count = 0;
@@ -121,7 +129,7 @@ impl Servers {
                     self.outcomes.error_in_success = Some(shorten_line(line.trim_ascii()));
                 }
                 self.note_response(index, result.as_ref().err().map(|rejection| rejection.code), now);
-                self.end_request(index, result, ctx);
+                self.end_request(site, index, result, ctx);
             }
             Err(words) => {
                 let request = client.request.as_ref().map(|request| request.body.text.clone());
@@ -130,7 +138,7 @@ impl Servers {
                     (format!("The request of {name} was"), Vec::from_iter(request)),
                 ];
                 let text = format!("at {}, the client {name} {words}", format_time(now));
-                self.report_with_logs(me, now, ViolationKind::BadClient, text, logs);
+                site.report_with_logs(me, now, ViolationKind::BadClient, text, logs);
             }
         }
     }
@@ -138,14 +146,15 @@ impl Servers {
     /// Fails the run, because a process of a client has crashed. `log` is the end of its stderr.
     pub(super) fn report_crashed_client(
         &mut self,
+        site: &mut Site,
         index: usize,
         words: &str,
         log: Vec<String>,
         ctx: &NodeContext<'_>,
     ) {
-        let (name, now) = (self.clients[index].name, ctx.host_time());
+        let (name, now) = (self.list[index].name, ctx.host_time());
         let text = format!("at {}, a process of the client {name} {words}", format_time(now));
-        self.report_with_logs(
+        site.report_with_logs(
             ctx.me(),
             now,
             ViolationKind::FatalSignal,
@@ -157,6 +166,7 @@ impl Servers {
     /// Handles a client that has exited, or has broken a limit.
     pub(super) fn handle_client_failure(
         &mut self,
+        site: &mut Site,
         index: usize,
         mut process: ClientProcess,
         failure: ProcessFailure,
@@ -164,7 +174,7 @@ impl Servers {
     ) {
         let (me, now) = (ctx.me(), ctx.host_time());
         if let Some(error) = process.traced.process.spawn_error() {
-            return self.run.report_spawn_failure(error, ctx);
+            return site.run.report_spawn_failure(error, ctx);
         }
         // A client may answer, and exit at once.
         let output = if failure == ProcessFailure::Ended {
@@ -175,9 +185,9 @@ impl Servers {
         let description = process.traced.describe_failure(failure);
         let pipes = &mut process.traced.process;
         let (end, log) = (to_process_end(pipes.handle.exit_status()), pipes.stderr_log.last_lines());
-        let name = self.clients[index].name;
+        let name = self.list[index].name;
         // A stack trace would fill a diagram, so observers get only its cause.
-        let destination = self.client_destination(ctx);
+        let destination = site.client_destination(ctx);
         let cause = exit_cause(&log).map(|cause| format!(": {}", shorten_line(cause.trim().as_bytes())));
         let words = describe_end(end) + &cause.unwrap_or_default();
         write_to_log(
@@ -186,28 +196,28 @@ impl Servers {
             &pipes.stderr_log.take_unassigned_text(),
         );
         if failure == ProcessFailure::Ended && end != ProcessEnd::Exited(0) {
-            let node = self.run.command_peers.get(&name).copied().unwrap_or(me);
+            let node = site.run.command_peers.get(&name).copied().unwrap_or(me);
             write_to_log(Destination { node, ..destination }, &name, words.as_bytes());
         }
-        self.clients[index].process = Some(process);
-        self.kill_client(index, now);
+        self.list[index].process = Some(process);
+        self.kill_client(site, index, now);
         for line in output.split(|byte| *byte == b'\n') {
-            self.handle_client_line(index, line, ctx);
+            self.handle_client_line(site, index, line, ctx);
         }
-        self.stop_awaiting_late_response(index, now);
-        if self.is_fatal(end, self.host_of_client(index).id) && failure == ProcessFailure::Ended {
-            return self.report_crashed_client(index, &describe_end(end), log, ctx);
+        self.stop_awaiting_late_response(site, index, now);
+        if is_fatal(site, end, self.host_of_client(site, index).id) && failure == ProcessFailure::Ended {
+            return self.report_crashed_client(site, index, &describe_end(end), log, ctx);
         }
         let advice = match end {
             ProcessEnd::Exited(status) => {
-                advise_on_shell_status(self.deployment.clients.run.as_deref().unwrap_or_default(), status)
+                advise_on_shell_status(site.deployment.clients.run.as_deref().unwrap_or_default(), status)
             }
             ProcessEnd::Signaled(_) | ProcessEnd::ClosedPipes | ProcessEnd::Stopped => None,
         };
         if failure != ProcessFailure::Ended || advice.is_some() {
             let words = advice.map_or(description, |advice| describe_end(end) + &advice);
             let text = format!("at {}, the client {name} {words}", format_time(now));
-            return self.report_with_logs(
+            return site.report_with_logs(
                 me,
                 now,
                 ViolationKind::BadClient,
@@ -215,7 +225,7 @@ impl Servers {
                 vec![(format!("The stderr of {name} ends with"), log)],
             );
         }
-        if self.client_kind == ClientKind::Command {
+        if self.kind == ClientKind::Command {
             let status = match end {
                 ProcessEnd::Exited(status) => status,
                 ProcessEnd::Signaled(signal) => 128 + signal,
@@ -225,20 +235,22 @@ impl Servers {
                 self.outcomes.logs_of_failure.push((format!("The output of {name} ends with"), log));
             }
             return self.end_request(
+                site,
                 index,
                 Ok(Body::new(format!("{{\"type\": \"run_ok\", \"status\": {status}}}"))),
                 ctx,
             );
         }
-        if !self.clients[index].request.as_ref().is_some_and(|request| request.is_written) {
+        if !self.list[index].request.as_ref().is_some_and(|request| request.is_written) {
             return;
         }
         self.outcomes.add_exit(name, &words, now);
-        self.note_failure(index, words.clone(), log, now);
-        if !self.will_repeat(index, Some(ErrorCode::Crash), now) {
+        self.note_failure(site, index, words.clone(), log, now);
+        if !self.will_repeat(site, index, Some(ErrorCode::Crash), now) {
             self.back_off(index, now);
         }
         self.end_request(
+            site,
             index,
             Err(Rejection { code: ErrorCode::Crash, text: format!("the client {words}") }),
             ctx,

@@ -13,7 +13,6 @@ use crate::base::rounded::{format_span, format_time};
 use crate::base::time::{Span, Time};
 use crate::deployment::UPGRADE;
 use crate::process::external_node::{NodeContext, Timer};
-use crate::process::system::Task;
 use crate::process::virtual_time::nodes::Machines as _;
 use crate::process::virtual_time::stepped_process::StepInput;
 use crate::sim::fault::FaultKind;
@@ -45,23 +44,9 @@ enum BadStop {
 }
 
 impl Servers {
-    /// Begins the upgrade of the next node, if one waits for it and the one before is ready.
-    pub(super) fn continue_upgrade(&mut self, now: Time) {
-        if self.nodes.iter().any(|server| server.is_upgraded && !server.is_ready) {
-            return;
-        }
-        self.upgrades = self.upgrades.iter().copied().filter(|node| !self.is_gone(*node)).collect();
-        let Some(node) = self.upgrades.pop_front() else { return };
-        // A node that is down gets no signal, and starts with the new command when its fault ends.
-        self.nodes[node.index()].is_upgraded = true;
-        self.nodes[node.index()].is_awaited = true;
-        self.note_stopping(node);
-        self.agenda.add(now, Event::Task(node, Task::Stop));
-    }
-
     /// Asks the server of the context's node to exit for its upgrade, unless a fault has replaced it meanwhile.
     pub(super) fn stop_for_upgrade(&mut self, ctx: &mut NodeContext<'_>) {
-        if self.nodes[ctx.me().index()].is_stopping && self.can_stop(ctx.me()) {
+        if self.site.nodes[ctx.me().index()].is_stopping && self.can_stop(ctx.me()) {
             self.send_stop_signal(UPGRADE, Stop::DEFAULT_GRACE, None, ctx);
         }
     }
@@ -69,30 +54,23 @@ impl Servers {
     /// Carries out the `stop` of the context's node that began at this time. A pause of the node may have delayed it.
     pub(super) fn stop_for_fault(&mut self, at: Time, ctx: &mut NodeContext<'_>) {
         let me = ctx.me();
-        let found = self.faults.iter().enumerate().find_map(|(index, fault)| match &fault.fault {
+        let found = self.site.faults.list.iter().enumerate().find_map(|(index, fault)| match &fault.fault {
             FaultKind::Stop(stop) if fault.at == at && stop.nodes.contains(me) => Some((index, stop.grace)),
             _ => None,
         });
         if let Some((index, grace)) = found
-            && self.role_of(me).run.is_some()
+            && self.site.role_of(me).run.is_some()
             && self.can_stop(me)
         {
-            self.untouched_faults.remove(&index);
-            self.note_stopping(me);
-            let (start, end) = self.faults[index].period(self.storm_end);
+            self.site.faults.untouched.remove(&index);
+            self.site.note_stopping(me);
+            let (start, end) = self.site.faults.list[index].period(self.site.timeline.storm_end);
             self.send_stop_signal("stop", grace, Some(FaultPeriod { start, end }), ctx);
         }
     }
 
     fn can_stop(&self, node: NodeId) -> bool {
-        self.machines.processes.contains_key(&node) && self.nodes[node.index()].shutdown.is_none()
-    }
-
-    fn note_stopping(&mut self, node: NodeId) {
-        let server = &mut self.nodes[node.index()];
-        server.is_stopping = true;
-        server.is_ready = false;
-        server.ready_at = None;
+        self.site.machines.processes.contains_key(&node) && self.site.nodes[node.index()].shutdown.is_none()
     }
 
     fn send_stop_signal(
@@ -103,26 +81,30 @@ impl Servers {
         ctx: &mut NodeContext<'_>,
     ) {
         let me = ctx.me();
-        self.nodes[me.index()].shutdown = Some(Shutdown { grace, fault, rounds: Vec::new() });
-        let end_of_grace = Timer::EndOfGrace(self.run.startups[me.index()].start_count);
-        self.agenda.add(ctx.host_time() + grace, Event::Timer(me, end_of_grace));
+        self.site.nodes[me.index()].shutdown = Some(Shutdown { grace, fault, rounds: Vec::new() });
+        let end_of_grace = Timer::EndOfGrace(self.site.run.startups[me.index()].start_count);
+        self.site.agenda.add(ctx.host_time() + grace, Event::Timer(me, end_of_grace));
 
-        self.write_remark(&label, &format!("the server gets {}", self.role_of(me).stop_signal), ctx);
+        self.site.write_remark(
+            &label,
+            &format!("the server gets {}", self.site.role_of(me).stop_signal),
+            ctx,
+        );
         self.signal_processes("$server", ctx);
     }
 
     /// Sends the signal of the context's node to processes, which are words for its shell.
     fn signal_processes(&mut self, ids: &str, ctx: &mut NodeContext<'_>) {
-        let signal = self.role_of(ctx.me()).stop_signal.number();
+        let signal = self.site.role_of(ctx.me()).stop_signal.number();
         self.step(StepInput::Script(&format!("kill -{signal} {ids} 2>/dev/null\n")), ctx);
     }
 
     /// Passes the signal on to the orphans of the context's node, if its first process has ended in a stop.
     pub(super) fn stop_remaining_processes(&mut self, ctx: &mut NodeContext<'_>) {
-        let signal = self.role_of(ctx.me()).stop_signal.number();
-        if let Some(shutdown) = &mut self.nodes[ctx.me().index()].shutdown
+        let signal = self.site.role_of(ctx.me()).stop_signal.number();
+        if let Some(shutdown) = &mut self.site.nodes[ctx.me().index()].shutdown
             && shutdown.rounds.len() < MAX_ROUNDS
-            && let Some(shell) = self.machines.processes.get(&ctx.me())
+            && let Some(shell) = self.site.machines.processes.get(&ctx.me())
             && shell.tracer.first_child_status().is_some()
         {
             let mut orphans = shell.tracer.list_relatives();
@@ -144,16 +126,16 @@ impl Servers {
     /// Kills the server of the context's node, unless it has exited or the node has started more often than this.
     pub(super) fn end_grace(&mut self, start_count: u32, ctx: &mut NodeContext<'_>) {
         let me = ctx.me();
-        if let Some(Shutdown { grace, .. }) = self.nodes[me.index()].shutdown
-            && self.run.startups[me.index()].start_count == start_count
-            && self.machines.processes.contains_key(&me)
+        if let Some(Shutdown { grace, .. }) = self.site.nodes[me.index()].shutdown
+            && self.site.run.startups[me.index()].start_count == start_count
+            && self.site.machines.processes.contains_key(&me)
         {
-            let signal = self.role_of(me).stop_signal;
+            let signal = self.site.role_of(me).stop_signal;
             let text = format!(
                 "the server gets SIGKILL, because it still runs {} after {signal}",
                 format_span(grace)
             );
-            self.write_remark(&"rumormill", &text, ctx);
+            self.site.write_remark(&"rumormill", &text, ctx);
             let at = format_time(ctx.host_time());
             self.warn_once(
                 BadStop::Overdue,
@@ -162,7 +144,7 @@ impl Servers {
                     format_span(grace)
                 ),
             );
-            self.machines.kill(me);
+            self.site.machines.kill(me);
             self.step(StepInput::Time, ctx);
             self.schedule_start_after_stop(me, ctx.host_time());
         }
@@ -170,7 +152,7 @@ impl Servers {
 
     /// Handles the exit of a server that was asked to stop.
     pub(super) fn end_stop(&mut self, node: NodeId, end: ProcessEnd, now: Time) {
-        let signal = self.role_of(node).stop_signal;
+        let signal = self.site.role_of(node).stop_signal;
         // Shells and the JVM report a signal as 128 plus its number.
         if let ProcessEnd::Exited(status) = end
             && ![0, 128 + signal.number()].contains(&status)
@@ -186,19 +168,19 @@ impl Servers {
     /// A stop may last until the checks, so its warning is kept with theirs.
     fn warn_once(&mut self, concern: BadStop, text: String) {
         let kind = WarningKind::of(&concern);
-        if self.run.check_warnings.iter().all(|(_, known)| *known != kind) {
-            self.run.check_warnings.push((text, kind));
+        if self.site.run.check_warnings.iter().all(|(_, known)| *known != kind) {
+            self.site.run.check_warnings.push((text, kind));
         }
     }
 
     fn schedule_start_after_stop(&mut self, node: NodeId, now: Time) {
-        let fault = self.nodes[node.index()].shutdown.as_ref().and_then(|shutdown| shutdown.fault);
+        let fault = self.site.nodes[node.index()].shutdown.as_ref().and_then(|shutdown| shutdown.fault);
         if let Some(FaultPeriod { start, end }) = fault
             && now > end
         {
-            self.run.incidents.long_stops.push((start, now));
+            self.site.run.incidents.long_stops.push((start, now));
         }
         let at = fault.map_or(now, |fault| fault.end.max(now));
-        self.agenda.add(at, Event::Start(node, self.run.startups[node.index()].start_count));
+        self.site.agenda.add(at, Event::Start(node, self.site.run.startups[node.index()].start_count));
     }
 }

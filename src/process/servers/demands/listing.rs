@@ -15,8 +15,9 @@ use crate::deployment::{Check, Demand, Deployment};
 use crate::node::Rejection;
 use crate::process::Body;
 use crate::process::line::shorten;
-use crate::process::servers::Servers;
+use crate::process::servers::clients::Clients;
 use crate::process::servers::host_shell::SPARE_HOST;
+use crate::process::servers::site::Site;
 use crate::process::servers::tasks::TaskEnd;
 use crate::process::virtual_time::checks::Outlook;
 use crate::workload::{Entry, Outcome, Phase};
@@ -266,61 +267,60 @@ pub(in crate::process::servers) fn accept_unknown_key(
     Err(error)
 }
 
-impl Servers {
-    /// Returns what each node has answered to the final requests of a template, or `None` if one of those has not succeeded.
-    pub(in crate::process::servers) fn list_responses(
-        &self,
-        template: &RequestTemplate,
-        history: &[Entry<Body, Body>],
-    ) -> Option<Vec<Listing>> {
-        let asked = IndexSet::from_iter(
-            history.iter().filter(|entry| entry.phase == Phase::Final).map(|entry| entry.node),
-        );
-        let served = self.outcomes.with_serving_nodes(history);
-        let kind = shorten(&template.kind());
-        let mut listings = Vec::new();
-        for node in &asked {
-            let parts = self.find_responses(*node, template, history)?;
-            let servers = Vec::from_iter(parts.iter().filter_map(|part| Some(served[part.read?].node)));
-            let failure = self.outcomes.last_failures.get(node);
-            let mut listing = Listing {
-                name: format!("`{kind}`"),
-                parts,
-                node: None,
-                server: Some(servers[0]),
-                may_repeat_parts: !template.has_key(),
-                doubt: None,
-            };
-            if asked.len() > 1 {
-                listing.name += &format!(" on {}", servers[0]);
-            }
-            if servers.iter().any(|server| server != node)
-                && let Some((_, failure)) = failure
-            {
-                let text = format!("does not cover {node}, which did not serve `{kind}`: {failure}");
-                listing.doubt = Some(printable(&text));
-            }
-            listings.push(listing);
-        }
-        (!listings.is_empty()).then_some(listings)
-    }
-
-    fn find_responses(
-        &self,
-        asked: NodeId,
-        template: &RequestTemplate,
-        history: &[Entry<Body, Body>],
-    ) -> Option<Vec<Part>> {
-        let find_part = |read: HttpRequest| {
-            let position = history.iter().rposition(|entry| {
-                entry.phase == Phase::Final
-                    && entry.node == asked
-                    && HttpRequest::from_json(&entry.request.text)
-                        .is_some_and(|request| request.is_same_as(&read))
-            })?;
-            let Outcome::Ok(response) = &history[position].outcome else { return None };
-            Some(Part::of_response(&response.text, read.key, position))
+/// Returns what each node has answered to the final requests of a template, or `None` if one of those has not succeeded.
+pub(in crate::process::servers) fn list_responses(
+    site: &Site,
+    clients: &Clients,
+    template: &RequestTemplate,
+    history: &[Entry<Body, Body>],
+) -> Option<Vec<Listing>> {
+    let asked = IndexSet::from_iter(
+        history.iter().filter(|entry| entry.phase == Phase::Final).map(|entry| entry.node),
+    );
+    let served = clients.outcomes.with_serving_nodes(history);
+    let kind = shorten(&template.kind());
+    let mut listings = Vec::new();
+    for node in &asked {
+        let parts = find_responses(site, *node, template, history)?;
+        let servers = Vec::from_iter(parts.iter().filter_map(|part| Some(served[part.read?].node)));
+        let failure = clients.outcomes.last_failures.get(node);
+        let mut listing = Listing {
+            name: format!("`{kind}`"),
+            parts,
+            node: None,
+            server: Some(servers[0]),
+            may_repeat_parts: !template.has_key(),
+            doubt: None,
         };
-        self.deployment.clients.expand_read(template, 0).into_iter().map(find_part).collect()
+        if asked.len() > 1 {
+            listing.name += &format!(" on {}", servers[0]);
+        }
+        if servers.iter().any(|server| server != node)
+            && let Some((_, failure)) = failure
+        {
+            let text = format!("does not cover {node}, which did not serve `{kind}`: {failure}");
+            listing.doubt = Some(printable(&text));
+        }
+        listings.push(listing);
     }
+    (!listings.is_empty()).then_some(listings)
+}
+
+fn find_responses(
+    site: &Site,
+    asked: NodeId,
+    template: &RequestTemplate,
+    history: &[Entry<Body, Body>],
+) -> Option<Vec<Part>> {
+    let find_part = |read: HttpRequest| {
+        let position = history.iter().rposition(|entry| {
+            entry.phase == Phase::Final
+                && entry.node == asked
+                && HttpRequest::from_json(&entry.request.text)
+                    .is_some_and(|request| request.is_same_as(&read))
+        })?;
+        let Outcome::Ok(response) = &history[position].outcome else { return None };
+        Some(Part::of_response(&response.text, read.key, position))
+    };
+    site.deployment.clients.expand_read(template, 0).into_iter().map(find_part).collect()
 }

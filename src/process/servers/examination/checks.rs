@@ -16,7 +16,8 @@ use crate::deployment::templates::RequestTemplate;
 use crate::process::Body;
 use crate::process::history_lines::to_history_lines;
 use crate::process::servers::checks::CheckProgress;
-use crate::process::servers::demands::Listing;
+use crate::process::servers::demands::{Listing, list_responses};
+
 use crate::process::servers::host_shell::SPARE_HOST;
 use crate::process::servers::identity::{list_data_words, to_identity};
 use crate::process::servers::scripts::advise_on_shell_status;
@@ -114,7 +115,7 @@ impl Examiner<'_, '_> {
 
     pub(super) fn list_passing_checks(&mut self, start: Time) -> Result<Vec<String>, Stopped> {
         let history = self.prepare_checks()?;
-        self.servers().release_frozen(self.now());
+        self.with_servers(|servers| servers.clients.release_frozen(&mut servers.site, self.now()));
         self.wait_until(start)?;
 
         let mut names = Vec::new();
@@ -204,7 +205,7 @@ impl Examiner<'_, '_> {
             let late =
                 entries.iter().filter(|entry| entry.phase == Phase::Storm && entry.invoked.at > storm_end);
             end_of_load = late.map(|entry| entry.completed.at).fold(storm_end, Time::max);
-            lines = to_history_lines(&self.servers().outcomes.with_serving_nodes(&entries));
+            lines = to_history_lines(&self.servers().clients.outcomes.with_serving_nodes(&entries));
         }
 
         self.wait_until(end_of_load + self.run.scenario.settle)?;
@@ -233,7 +234,7 @@ impl Examiner<'_, '_> {
         let start = self.now();
         if check.command().is_some() && failing.timed.failure.cited.is_empty() {
             // The command may have lacked a connection or a lock that a frozen client holds.
-            self.servers().release_frozen(start);
+            self.with_servers(|servers| servers.clients.release_frozen(&mut servers.site, start));
         }
 
         match self.attempt_again(name, check, history)? {
@@ -248,7 +249,11 @@ impl Examiner<'_, '_> {
                     "the check {} passed when it was repeated, but not in a second run in which it began that late",
                     printable(name)
                 );
-                self.servers().run.check_warnings.push((text, WarningKind::of(&("unconfirmed pass", name))));
+                self.servers()
+                    .site
+                    .run
+                    .check_warnings
+                    .push((text, WarningKind::of(&("unconfirmed pass", name))));
                 failing.timed.failure.outlook = Outlook::Final;
             }
             Answer::Wrong(wrong) if wrong.failure.problem.text != failing.timed.failure.problem.text => {
@@ -276,11 +281,11 @@ impl Examiner<'_, '_> {
             format_span(at.since(self.run.past.storm_end)),
             failing.first_sentence
         );
-        self.servers().run.check_warnings.push((text, WarningKind::of(&("late pass", failing.name))));
+        self.servers().site.run.check_warnings.push((text, WarningKind::of(&("late pass", failing.name))));
     }
 
     fn record_pass(&mut self, name: &'static str, doubt: Option<String>) {
-        let run = &mut self.servers().run;
+        let run = &mut self.servers().site.run;
         if let Some(words) = doubt {
             let text = format!("the check {} {words}", printable(name));
             run.check_warnings.push((text, WarningKind::about(WarningTopic::LeftOut, &name)));
@@ -293,7 +298,7 @@ impl Examiner<'_, '_> {
         let FailingCheck { name, mut timed, quote, first_sentence, retries, .. } = failing;
         let name = printable(name);
         let failure = &mut timed.failure;
-        let run = &mut self.servers().run;
+        let run = &mut self.servers().site.run;
         if let Some((heading, lines)) = quote {
             run.incidents.add_quote_of_check(&failure.problem.kind, heading.to_owned(), lines);
         }
@@ -338,8 +343,12 @@ impl Examiner<'_, '_> {
         template: &RequestTemplate,
         history: &mut CheckedHistory,
     ) -> Result<(), Stopped> {
-        let served = self.servers().outcomes.with_serving_nodes(&history.entries);
-        let listings = self.servers().list_responses(template, &history.entries).unwrap_or_default();
+        let served = self.servers().clients.outcomes.with_serving_nodes(&history.entries);
+        let listings = self
+            .with_servers(|servers| {
+                list_responses(&servers.site, &servers.clients, template, &history.entries)
+            })
+            .unwrap_or_default();
         for position in listings.iter().flat_map(Listing::list_reads) {
             let first = &history.entries[position];
             let later =
@@ -391,10 +400,18 @@ impl Examiner<'_, '_> {
         history: &CheckedHistory,
     ) -> Answer {
         let servers = self.servers();
-        let Some(listings) = servers.list_responses(template, &history.entries) else {
+        let Some(listings) = list_responses(&servers.site, &servers.clients, template, &history.entries)
+        else {
             return Answer::Missing;
         };
-        match servers.judge_listings(name, check, &listings, &history.entries, &self.run.grace) {
+        match servers.checks.judge_listings(
+            &servers.site,
+            name,
+            check,
+            &listings,
+            &history.entries,
+            &self.run.grace,
+        ) {
             Ok(doubt) => Answer::Right(doubt),
             Err(failure) => {
                 let outputs = Vec::from_iter(listings.iter().map(Listing::pages));
@@ -412,16 +429,18 @@ impl Examiner<'_, '_> {
     ) -> Result<Result<Vec<(NodeId, TaskEnd)>, CheckFailure>, Stopped> {
         let start = self.now();
         let limit = self.patience.name_limit();
-        self.servers().begin_check(name, check, &history.lines, start);
+        self.with_servers(|servers| {
+            servers.checks.begin_check(&mut servers.site, name, check, &history.lines, start)
+        });
         loop {
             self.pause(stretch_pause(POLL_INTERVAL, self.now().since(start)))?;
             let waited = self.now().since(start);
-            let mut servers = self.servers();
+            let servers = &mut *self.servers();
             if waited >= MAX_WAIT_BESIDE_FROZEN {
-                servers.release_frozen(self.now());
+                servers.clients.release_frozen(&mut servers.site, self.now());
             }
 
-            let (host, text) = match servers.poll_check() {
+            let (host, text) = match servers.checks.poll_check(&mut servers.site) {
                 CheckProgress::Ended(results) => return Ok(Ok(results)),
                 CheckProgress::Runs(host) => {
                     (host, format!("{}the check did not end within {limit}", name_place(check, host)))
@@ -431,7 +450,7 @@ impl Examiner<'_, '_> {
                     format!("the check did not end within {limit}, because the server of {node} exited"),
                 ),
                 CheckProgress::Spoilt => {
-                    servers.begin_check(name, check, &history.lines, self.now());
+                    servers.checks.begin_check(&mut servers.site, name, check, &history.lines, self.now());
                     (
                         SPARE_HOST,
                         format!("the check did not end within {limit}, because servers kept exiting"),
@@ -439,7 +458,7 @@ impl Examiner<'_, '_> {
                 }
             };
             if waited >= self.patience.limit {
-                servers.abandon_check();
+                servers.checks.abandon_check(&mut servers.site);
                 let failure = to_failure(name, text, "did not end".to_owned(), &[host]);
                 return Ok(Err(CheckFailure { outlook: Outlook::Final, ..failure }));
             }
@@ -478,7 +497,14 @@ impl Examiner<'_, '_> {
             .map(|words| format!("may prove nothing: {words}"));
         for (host, end) in results {
             let listing = [Listing::of_command(*host, end)];
-            match servers.judge_listings(name, check, &listing, &history.entries, &self.run.grace) {
+            match servers.checks.judge_listings(
+                &servers.site,
+                name,
+                check,
+                &listing,
+                &history.entries,
+                &self.run.grace,
+            ) {
                 Ok(other) => doubt = doubt.or(other),
                 Err(failure) => {
                     let quote = ("The stderr of the check ends with", end.stderr.clone());

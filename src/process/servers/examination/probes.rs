@@ -14,6 +14,7 @@ use crate::base::time::{Span, Time};
 use crate::deployment::http::HttpRequest;
 use crate::process::Body;
 use crate::process::line::shorten_line;
+use crate::process::servers::readiness::{await_unless_ready, describe_unready, require_ready_again};
 use crate::process::servers::recovery::{
     Answers, Attempt, Baseline, Doubt, DownServer, Ending, FaultyTime, Reply, RequestType, Severity, Symptom,
     judge,
@@ -73,7 +74,7 @@ impl Examiner<'_, '_> {
         let mut probed = Probed { ending, control: None, stuck_clients: Vec::new() };
 
         let outcome = self.collect_ending(&mut probed);
-        let exit = self.servers().outcomes.exit_after_duplicate.take();
+        let exit = self.servers().site.duplicates.first_exit.take();
         if let Some(words) = exit {
             let text = format!(
                 "not checked: whether all nodes work again. A probe repeated an earlier request, and {words}"
@@ -94,7 +95,7 @@ impl Examiner<'_, '_> {
         let has_failed =
             |probed: &Probed| probed.judge().iter().any(|doubt| doubt.severity > Severity::Warning);
         probed.ending.down_servers = self.await_servers(&probed.ending)?;
-        if has_failed(probed) || self.servers().client_kind != ClientKind::Lines {
+        if has_failed(probed) || self.servers().clients.kind != ClientKind::Lines {
             return Ok(());
         }
 
@@ -120,45 +121,46 @@ impl Examiner<'_, '_> {
     /// Waits until each server is ready once more, and has stayed up. Returns those that have not.
     fn await_servers(&mut self, ending: &Ending) -> Result<Vec<DownServer>, Stopped> {
         let start = self.now();
-        let mut nodes = self.servers().first_nodes.clone();
+        let mut nodes = self.servers().readiness.first_nodes.clone();
         nodes.retain(|node| {
-            !self.servers().is_gone(*node) && !self.run.may_stay_unready(*node, self.deployment)
+            !self.servers().site.is_gone(*node) && !self.run.may_stay_unready(*node, self.deployment)
         });
         for node in &nodes {
-            self.servers().require_ready_again(*node, start);
+            require_ready_again(&mut self.servers().site, *node, start);
         }
 
         loop {
             let now = self.now();
-            let mut servers = self.servers();
-            let unready = servers.list_unready();
-            nodes.retain(|node| unready.contains(node) || servers.exits.is_watched(*node, now));
+            let mut guard = self.servers();
+            let servers = &mut *guard;
+            let unready = servers.readiness.list_unready(&servers.site);
+            nodes.retain(|node| unready.contains(node) || servers.exits.crashes.is_watched(*node, now));
             if nodes.is_empty() {
-                servers.note_recovery_since(start, now);
+                servers.site.timeline.note_recovery_since(start, now);
                 return Ok(Vec::new());
             }
 
             let down = Vec::from_iter(
                 nodes
                     .iter()
-                    .map(|node| DownServer { node: *node, may_exit: servers.role_of(*node).may_exit }),
+                    .map(|node| DownServer { node: *node, may_exit: servers.site.role_of(*node).may_exit }),
             );
             let is_only_warning = ending.has_lasting_faults || down.iter().all(|server| server.may_exit);
             if now >= start + if is_only_warning { MIN_PROBE_TIME } else { self.patience.limit } {
                 // A server that is up again after one crash has done all that time allowed.
                 let is_down = |node: NodeId| {
-                    unready.contains(&node) || servers.exits.count_crashes_since(node, start) > 1
+                    unready.contains(&node) || servers.exits.crashes.count_crashes_since(node, start) > 1
                 };
                 return Ok(down.into_iter().filter(|server| is_down(server.node)).collect());
             }
 
             if now >= start + MAX_WAIT_BESIDE_FROZEN && nodes.iter().any(|node| unready.contains(node)) {
-                servers.release_frozen(now);
+                servers.clients.release_frozen(&mut servers.site, now);
             }
             for node in &nodes {
-                servers.await_unless_ready(*node, now);
+                await_unless_ready(&mut servers.site, *node, now);
             }
-            drop(servers);
+            drop(guard);
             self.pause(stretch_pause(POLL_INTERVAL, now.since(start)))?;
         }
     }
@@ -167,13 +169,13 @@ impl Examiner<'_, '_> {
     fn begin_requests(&mut self) -> Answers {
         let servers = self.servers();
         // A correct server may log an error about a request that comes twice.
-        if let Some(patterns) = &servers.log_patterns {
+        if let Some(patterns) = &servers.site.log_patterns {
             patterns.close();
         }
 
         let history = self.cluster.history();
         let mut attempts = Vec::new();
-        for (position, served) in servers.outcomes.with_serving_nodes(&history).iter().enumerate() {
+        for (position, served) in servers.clients.outcomes.with_serving_nodes(&history).iter().enumerate() {
             let attempt = Attempt::of_run(position, served);
             let asked = history[position].node;
             if asked != served.node {
@@ -182,8 +184,11 @@ impl Examiner<'_, '_> {
             }
             attempts.push(attempt);
         }
-        let answers =
-            Answers::new(attempts, servers.list_reachable(), self.find_faulty_time(servers.healed_at));
+        let answers = Answers::new(
+            attempts,
+            servers.site.list_reachable(),
+            self.find_faulty_time(servers.site.timeline.healed_at),
+        );
 
         if answers.omitted_count > 0 {
             let text = format!(
@@ -225,7 +230,7 @@ impl Examiner<'_, '_> {
                 doubts.iter().find(|doubt| doubt.symptom != Symptom::DownServer).map(|doubt| doubt.severity);
             match worst {
                 None => {
-                    self.servers().note_recovery_since(start, round_start);
+                    self.servers().site.timeline.note_recovery_since(start, round_start);
                     break;
                 }
                 Some(Severity::Warning) if !is_brief => break,
@@ -260,7 +265,9 @@ impl Examiner<'_, '_> {
             let requests = &mut answers.types[index];
             let Some(first) = requests.find_failing_node(&nodes).or(nodes.first().copied()) else { continue };
             if !std::mem::replace(&mut has_replaced_clients, true) {
-                self.servers().replace_failed_processes(self.now());
+                self.with_servers(|servers| {
+                    servers.clients.replace_failed_processes(&mut servers.site, self.now())
+                });
             }
 
             let timeout = extended.min(deadline.since(self.now())).max(base);
@@ -276,7 +283,7 @@ impl Examiner<'_, '_> {
 
     /// Tells the servers that requests of this type follow. A load may promise unique ids, so a correct program may die of a duplicate.
     pub(super) fn announce(&self, requests: &RequestType) {
-        self.servers().outcomes.may_have_duplicates |= !requests.is_repeatable;
+        self.servers().site.duplicates.are_possible |= !requests.is_repeatable;
     }
 
     /// Runs the scenario without its faults, if the verdict depends on what it does then.
@@ -307,7 +314,8 @@ impl Examiner<'_, '_> {
 
     /// Runs the checks, whose commands may change the state, and then repeats each request of the plan.
     pub(super) fn follow_plan(&mut self, plan: &ControlPlan) -> ControlHistory {
-        let run: Vec<Entry<Body, Body>> = self.servers().outcomes.with_serving_nodes(&self.cluster.history());
+        let run: Vec<Entry<Body, Body>> =
+            self.servers().clients.outcomes.with_serving_nodes(&self.cluster.history());
         // A program that dies of a duplicate ends the probes, and the history shows that as a failure.
         _ = self.list_passing_checks(Time::ZERO).and_then(|_| {
             let answers = self.begin_requests();
@@ -338,7 +346,7 @@ impl Examiner<'_, '_> {
     }
 
     fn list_failing_nodes(&mut self, request: &Body, nodes: &[NodeId]) -> Result<Vec<NodeId>, Stopped> {
-        self.servers().replace_failed_processes(self.now());
+        self.with_servers(|servers| servers.clients.replace_failed_processes(&mut servers.site, self.now()));
         let entries = self.ask(request, nodes, self.run.scenario.timeout)?;
         Ok(entries.iter().filter(|entry| Reply::of(entry) != Reply::Served).map(|entry| entry.node).collect())
     }
@@ -372,20 +380,20 @@ impl Examiner<'_, '_> {
 
     fn describe_down_servers(&self, doubt: &Doubt) -> CheckFailure {
         let node = doubt.nodes[0];
-        let mut servers = self.servers();
+        let servers = &mut *self.servers();
         let limit = match doubt.severity {
             Severity::Warning => format_span(MIN_PROBE_TIME),
             Severity::Unknown | Severity::Failure => self.patience.name_limit(),
         };
-        let (mut words, logs) = servers.describe_unready(&doubt.nodes, &limit);
-        if let Some(crashes) = servers.exits.describe_crashes_since(node, self.run.past.storm_end) {
+        let (mut words, logs) = describe_unready(&servers.site, &doubt.nodes, &limit);
+        if let Some(crashes) = servers.exits.crashes.describe_crashes_since(node, self.run.past.storm_end) {
             words = format!("{node} did not stay up within {limit}: {crashes}");
-        } else if servers.role_of(node).ready.is_some() {
+        } else if servers.site.role_of(node).ready.is_some() {
             words += ". If that command can succeed only during the boot, write one that holds whenever the server is healthy";
         }
         if doubt.severity > Severity::Warning {
             for (heading, lines) in logs {
-                servers.run.incidents.add_quote(heading, lines);
+                servers.site.run.incidents.add_quote(heading, lines);
             }
         }
 

@@ -63,14 +63,20 @@ impl Examiner<'_, '_> {
             return Ok(None);
         }
 
-        let nodes = Vec::from_iter(self.servers().clients.iter().map(|client| client.node));
+        let nodes = Vec::from_iter(self.servers().clients.list.iter().map(|client| client.node));
         for (index, node) in nodes.into_iter().enumerate() {
-            self.servers().probe_target = Some(ProbeTarget::Client(index));
+            self.servers().clients.probe_target = Some(ProbeTarget::Client(index));
             let mut stuck = None;
             for (rank, (requests, request)) in list_requests(ending, node).enumerate() {
                 let servers = self.servers();
-                let is_needed = servers.has_unproven_survivor(index, self.now())
-                    && (rank == 0 || servers.must_survivor_repeat(index, &requests.name, self.now()));
+                let is_needed = servers.clients.has_unproven_survivor(&servers.site, index, self.now())
+                    && (rank == 0
+                        || servers.clients.must_survivor_repeat(
+                            &servers.site,
+                            index,
+                            &requests.name,
+                            self.now(),
+                        ));
                 drop(servers);
                 if is_needed && stuck.is_none() {
                     self.announce(requests);
@@ -94,7 +100,7 @@ impl Examiner<'_, '_> {
 
     /// Describes a process of this client that was killed for its silence, and whose successor has worked.
     fn find_hung_process(&self, index: usize) -> Option<StuckClient> {
-        let client = &self.servers().clients[index];
+        let client = &self.servers().clients.list[index];
         let HungProcess { name, asked_at } = client.survivor.hung?;
         let cited = self.cluster.history().iter().rposition(|entry| {
             entry.client == name && entry.invoked.at <= asked_at && Reply::of(entry) == Reply::TimedOut
@@ -117,16 +123,17 @@ impl Examiner<'_, '_> {
         let mut failure_count = 0;
         loop {
             let now = self.now();
-            if !self.servers().has_unproven_survivor(index, now) {
+            if !self.with_servers(|servers| servers.clients.has_unproven_survivor(&servers.site, index, now))
+            {
                 break;
             }
-            self.servers().thaw(index, now);
+            self.with_servers(|servers| servers.clients.thaw(&mut servers.site, index, now));
             let entry = self.ask(request, &[node], limit.max(timeout))?.remove(0);
             let attempt = Attempt::of_probe(self.cluster.history().len() - 1, &entry);
             if attempt.is_served() {
-                let mut servers = self.servers();
-                servers.note_recovery_since(start, now);
-                if servers.must_survivor_repeat(index, &requests.name, self.now()) {
+                let servers = &mut *self.servers();
+                servers.site.timeline.note_recovery_since(start, now);
+                if servers.clients.must_survivor_repeat(&servers.site, index, &requests.name, self.now()) {
                     continue;
                 }
                 break;
@@ -149,7 +156,7 @@ impl Examiner<'_, '_> {
             }
             if is_last {
                 let words = format!("at {}, it still {}", format_time(now), attempt.words);
-                let number = self.servers().clients[index].number;
+                let number = self.servers().clients.list[index].number;
                 return Ok(Some(StuckClient { number, node, words, cited: Some(attempt.position) }));
             }
             self.pause(stretch_pause(RETRY_DELAY, now.since(start + RECOVERY_TIME)))?;
@@ -158,8 +165,10 @@ impl Examiner<'_, '_> {
     }
 
     fn ask_new_process(&mut self, index: usize, node: NodeId, request: &Body) -> Result<Reply, Stopped> {
-        self.servers().stop_awaiting_late_response(index, self.now());
-        self.servers().replace_process(index, self.now());
+        self.with_servers(|servers| {
+            servers.clients.stop_awaiting_late_response(&mut servers.site, index, self.now())
+        });
+        self.with_servers(|servers| servers.clients.replace_process(&mut servers.site, index, self.now()));
         let entries = self.ask(request, &[node], self.run.scenario.timeout)?;
         Ok(Reply::of(&entries[0]))
     }

@@ -1,6 +1,4 @@
-//! The errors with which supervised servers have exited, and whether a fault can have caused them. It knows no process.
-
-use std::cell::RefCell;
+//! The errors with which supervised servers have exited. It knows no process.
 
 use rumormill_core::internal::ProcessEnd;
 
@@ -9,7 +7,6 @@ use crate::base::rounded::format_time;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::report::short::programs::describe_end;
-use crate::sim::fault::Fault;
 
 /// Number of crashes without a fault after which a server counts as one that keeps crashing.
 const MAX_UNEXPLAINED_CRASHES: usize = 3;
@@ -19,11 +16,9 @@ const MAX_UNEXPLAINED_CRASHES: usize = 3;
 const MIN_UPTIME: Span = Span::from_secs(2);
 
 /// The crashes of all servers.
-pub(crate) struct Exits {
+pub(crate) struct Crashes {
     /// The record of each node, by index.
     records: Vec<Record>,
-    /// A label for each node, by index. Nodes have the same one if packets connect them, directly or through others.
-    groups: Vec<usize>,
 }
 
 #[derive(Default)]
@@ -48,34 +43,9 @@ pub(crate) enum Cause {
     Unexplained,
 }
 
-impl Exits {
-    pub(crate) fn new(node_count: usize) -> Exits {
-        Exits {
-            records: (0..node_count).map(|_| Record::default()).collect(),
-            groups: (0..node_count).collect(),
-        }
-    }
-
-    /// Notes a packet between two nodes, or from a client of one to the other.
-    pub(crate) fn connect(&mut self, one: NodeId, other: NodeId) {
-        let Some((&kept, &joined)) = self.groups.get(one.index()).zip(self.groups.get(other.index())) else {
-            return;
-        };
-        if kept != joined {
-            self.groups.iter_mut().filter(|label| **label == joined).for_each(|label| *label = kept);
-        }
-    }
-
-    /// Returns whether a fault hits this node or one that is connected with it. A fault that names no node hits all.
-    pub(crate) fn can_reach(&self, fault: &Fault, node: NodeId) -> bool {
-        let named = RefCell::new(Vec::new());
-        fault.clone().map_nodes(|named_node| {
-            named.borrow_mut().push(named_node);
-            named_node
-        });
-        let named = named.into_inner();
-        named.is_empty()
-            || named.iter().any(|other| self.groups.get(other.index()) == self.groups.get(node.index()))
+impl Crashes {
+    pub(crate) fn new(node_count: usize) -> Crashes {
+        Crashes { records: (0..node_count).map(|_| Record::default()).collect() }
     }
 
     pub(crate) fn note_start(&mut self, node: NodeId, now: Time) {
@@ -131,34 +101,22 @@ impl Exits {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::id::NodeSet;
-    use crate::sim::fault::FaultKind;
 
     fn at(seconds: u64) -> Time {
         Time::ZERO + Span::from_secs(seconds)
     }
 
     #[test]
-    fn a_fault_reaches_the_nodes_that_packets_connect_with_its_own() {
-        let kill =
-            Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Kill(NodeSet::from_nodes([NodeId(0)])) };
-        let mut exits = Exits::new(4);
-        exits.connect(NodeId(1), NodeId(2));
-        exits.connect(NodeId(1), NodeId(0));
-        assert_eq!([0, 1, 2, 3].map(|node| exits.can_reach(&kill, NodeId(node))), [true, true, true, false]);
-    }
-
-    #[test]
     fn a_server_that_has_crashed_twice_must_outlast_its_last_life() {
         let node = NodeId(0);
-        let mut exits = Exits::new(1);
-        exits.note_crash(node, ProcessEnd::Exited(1), Cause::Fault, at(8));
-        exits.note_start(node, at(9));
-        assert!(!exits.is_watched(node, at(10)));
+        let mut crashes = Crashes::new(1);
+        crashes.note_crash(node, ProcessEnd::Exited(1), Cause::Fault, at(8));
+        crashes.note_start(node, at(9));
+        assert!(!crashes.is_watched(node, at(10)));
 
-        exits.note_crash(node, ProcessEnd::Exited(1), Cause::Fault, at(17));
-        exits.note_start(node, at(18));
-        assert_eq!([34, 35].map(|seconds| exits.is_watched(node, at(seconds))), [true, false]);
-        assert!(!exits.keeps_crashing(node));
+        crashes.note_crash(node, ProcessEnd::Exited(1), Cause::Fault, at(17));
+        crashes.note_start(node, at(18));
+        assert_eq!([34, 35].map(|seconds| crashes.is_watched(node, at(seconds))), [true, false]);
+        assert!(!crashes.keeps_crashing(node));
     }
 }
