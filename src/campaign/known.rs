@@ -15,14 +15,17 @@ use super::tally::{Cause, KnownRun, KnownTally, RunOutcome};
 use crate::base::text::printable;
 use crate::deployment::KnownFailure;
 use crate::report::failures::{is_failure, split_failures, with_first_problem};
+use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::run::{Summary, explicit};
 use crate::scenario::Scenario;
 use crate::sim::fault::Fault;
 use crate::workload::{Problem, Verdict};
 
 mod entries;
+mod excusing_protocol;
 
 pub(crate) use entries::{check_names, format_entry};
+pub(crate) use excusing_protocol::excuse_known_failures;
 
 /// The entries of a subject's system file, and what their controls need.
 #[derive(Clone, Copy)]
@@ -234,6 +237,15 @@ impl SortedRun {
         let is_new = |problem: &Problem| self.first.summary.problems.contains(problem);
         if self.is_changed && summary.problems.iter().any(is_new) {
             summary.problems.retain(is_new);
+        }
+    }
+
+    /// Takes the verdict from a run that would pass, although a known failure has ended it before the checks.
+    pub(crate) fn require_checks(&mut self) {
+        let summary = &mut self.first.summary;
+        if summary.verdict == Verdict::Pass && self.known.unjudged_runs > 0 {
+            summary.verdict = Verdict::Unknown;
+            summary.problems.push(Problem::new(ProblemKind::Undecided, NOTHING_TO_JUDGE));
         }
     }
 

@@ -24,6 +24,7 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::printable;
 use crate::base::thread_pool::core_count;
 use crate::campaign::findings::save::sanitize_file_name;
+use crate::campaign::known::excuse_known_failures;
 use crate::campaign::neighbours::Finding;
 use crate::campaign::progress::{ProgressOutput, now};
 use crate::campaign::regression::{Neighbours, Retest, Retester};
@@ -338,9 +339,10 @@ impl Regression<'_> {
         let path = to_path(name);
         let stem = sanitize_file_name(&path.file_stem().unwrap_or_default().to_string_lossy());
         let logs = self.logs.with_label(name, &format!("{}-{stem}", index + 1));
-        let protocol = logs.attach(loaded.protocol(), LoggedRuns::OneSeed);
+        let subject = excuse_known_failures(loaded.subject());
+        let protocol = logs.attach(subject.protocol, LoggedRuns::OneSeed);
         let served = loaded.saved_system.as_ref().and_then(|saved| saved.served.as_deref());
-        let retest = self.retester.retest(loaded.subject(), protocol, &loaded.scenario, served, &stem)?;
+        let retest = self.retester.retest(subject, protocol, &loaded.scenario, served, &stem)?;
 
         let mut result = FileResult {
             subject: Some(loaded.scenario.protocol_or_program().to_owned()),

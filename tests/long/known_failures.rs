@@ -163,6 +163,17 @@ fn a_text_is_compared_only_with_what_its_own_check_has_printed() {
 }
 
 #[test]
+fn regress_accepts_known_failures_other_than_the_saved_one() {
+    let Some(workspace) = service(UNSYNCED) else { return };
+    let saved = test_crash(&workspace, "unsynced,sick", "").row("saved").to_owned();
+    let regress = |bugs| run(&workspace, &format!("regress {saved} --neighbours 1 --env BUGS={bugs}"));
+    assert_says(&regress("unsynced"), 0, &["it has the known failure jobs"]);
+
+    set_entries(&workspace, &format!("{UNSYNCED}{}", UNSYNCED.replace("'jobs'", "'health'")));
+    assert_says(&regress("unsynced,sick"), 1, &["check: health"]);
+}
+
+#[test]
 fn merge_adds_up_known_failures_and_refuses_a_shard_with_other_entries() {
     let Some(workspace) = service(UNSYNCED) else { return };
     let shard = |number, folder| {

@@ -2,8 +2,6 @@
 
 use std::io::Write;
 
-use rumormill_core::internal::ProblemKind;
-
 use super::failure::FollowUp;
 use super::findings::{self, add_further_cases, list_control_rows};
 use super::{VirtualTest, replay_command};
@@ -18,13 +16,12 @@ use crate::cli::page::RunPage;
 use crate::cli::progress::progress_output;
 use crate::cli::{CliResult, Failure, extend_json, format_row, load, print};
 use crate::report::short::Findings;
-use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::report::terminal::format_rows;
 use crate::report::{Overridden, Report};
 use crate::run::Summary;
 use crate::sweep::columns::Column;
 use crate::watch::transcript::Window;
-use crate::workload::{Problem, Verdict};
+use crate::workload::Verdict;
 
 pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Write) -> CliResult {
     let VirtualTest { args, loaded, terminal, interrupt, .. } = *test;
@@ -134,12 +131,7 @@ fn sort_failures(test: &VirtualTest<'_>, summary: &Summary) -> Result<SortedRun,
     }
     let sorted = test.interrupt.run_interruptible(move || sorter.sort_drawn(run))?;
     let mut sorted = sorted.ok_or_else(|| test.interrupt.to_failure(NOT_JUDGED))?;
-
-    let summary = &mut sorted.first.summary;
-    if summary.verdict == Verdict::Pass && sorted.known.unjudged_runs > 0 {
-        summary.verdict = Verdict::Unknown;
-        summary.problems.push(Problem::new(ProblemKind::Undecided, NOTHING_TO_JUDGE));
-    }
+    sorted.require_checks();
     Ok(sorted)
 }
 

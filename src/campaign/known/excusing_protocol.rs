@@ -1,0 +1,115 @@
+//! A protocol whose runs pass if they have only known failures, other than the one for which their scenario
+//! was saved. With it, the test of a fixed bug does not fail for a bug that is accepted.
+
+use std::sync::Arc;
+
+use rumormill_core::internal::{LogSink, RoleLayout};
+
+use super::Sorter;
+use crate::base::rng::Reseed;
+use crate::base::value::Value;
+use crate::campaign::findings::shrink::ScenarioRun;
+use crate::campaign::needs::CrashSubstitute;
+use crate::campaign::subject::Subject;
+use crate::report::failures::find_failure;
+use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
+use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::{Choice, ExplicitOperation, Scenario};
+use crate::sim::Observer;
+use crate::workload::Verdict;
+
+struct ExcusingProtocol {
+    protocol: &'static dyn Protocol,
+    sorter: Sorter,
+}
+
+/// Returns the subject with a protocol that excuses known failures, if its system file has any.
+pub(crate) fn excuse_known_failures(subject: Subject) -> Subject {
+    if subject.system_file().is_none_or(|file| file.known.is_empty()) {
+        return subject;
+    }
+    let sorter = Sorter { subject, substitute: CrashSubstitute::Nothing };
+    // Leaked, because commands use a protocol until they exit.
+    let protocol = Box::leak(Box::new(ExcusingProtocol { protocol: subject.protocol, sorter }));
+    Subject { protocol, ..subject }
+}
+
+impl ExcusingProtocol {
+    fn excuse(&self, scenario: &Scenario, summary: Summary) -> Summary {
+        let saved = scenario.system.as_ref().and_then(|system| system.failure.as_deref());
+        if summary.verdict != Verdict::Fail
+            || saved.is_none_or(|identity| find_failure(scenario, &summary, identity).is_some())
+        {
+            return summary;
+        }
+
+        let run = ScenarioRun { scenario: scenario.clone(), summary: summary.clone() };
+        let mut sorted = self.sorter.sort_drawn(run);
+        sorted.require_checks();
+        let mut excused = sorted.first.summary;
+        if excused.verdict == Verdict::Fail {
+            return summary;
+        }
+        for entry in sorted.known.entries.iter().filter(|entry| entry.runs > 0) {
+            excused.warnings.push(format!("it has the known failure {}", entry.describe()));
+        }
+        excused
+    }
+}
+
+impl Protocol for ExcusingProtocol {
+    fn run(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+    ) -> Summary {
+        self.excuse(scenario, self.protocol.run(scenario, reseed, observer))
+    }
+
+    fn run_with_log(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+        log: &Arc<dyn LogSink>,
+    ) -> Summary {
+        self.excuse(scenario, self.protocol.run_with_log(scenario, reseed, observer, log))
+    }
+
+    fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
+        self.protocol.role_layout(protocol)
+    }
+
+    fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
+        self.protocol.in_full(scenario, document)
+    }
+
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
+        self.protocol.drawn(scenario)
+    }
+
+    fn resolve(&self, scenario: &Scenario) -> Option<Scenario> {
+        self.protocol.resolve(scenario)
+    }
+
+    fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
+        self.protocol.keys_of(operation)
+    }
+
+    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
+        self.protocol.trials(scenario)
+    }
+
+    fn arguments(&self) -> &str {
+        self.protocol.arguments()
+    }
+
+    fn announce_comparison(&self, scenario: &Scenario) {
+        self.protocol.announce_comparison(scenario);
+    }
+
+    fn tells_stories(&self) -> bool {
+        self.protocol.tells_stories()
+    }
+}
