@@ -54,8 +54,9 @@ fn interrupt(child: Child, signal: Signal) -> (String, String) {
     let Output { status, stdout, stderr } = child.wait_with_output().unwrap();
     let (out, stderr) = (String::from_utf8(stdout).unwrap(), String::from_utf8(stderr).unwrap());
     assert_eq!(status.code(), Some(130), "{out}{stderr}");
-    // A hunt that is not optimised begins with a note.
-    let first = stderr.lines().find(|line| !line.starts_with("note: ")).unwrap_or_default();
+    // A hunt that is not optimised begins with a note, and each hunt prints what it finds.
+    let is_error = |line: &&str| !line.starts_with("note: ") && !line.starts_with("found in seed ");
+    let first = stderr.lines().find(is_error).unwrap_or_default();
     assert!(first.starts_with("interrupted"), "{stderr}");
     (out, stderr)
 }

@@ -57,6 +57,12 @@ pub(crate) fn format_hunt(
     for (number, finding) in (1..).zip(&result.failures) {
         if let Some(entry) = &finding.accept {
             add_entry(&mut screen, &format!("failure {number}"), entry);
+            if !finding.is_minimal && finding.faults.len() > 1 {
+                screen.paragraph(
+                    2,
+                    "It may not need all these faults, and each one accepts more. Shrink it to find out.",
+                );
+            }
         }
     }
     if let Some(divergence) = &result.not_deterministic {
