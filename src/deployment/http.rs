@@ -228,6 +228,18 @@ pub(crate) fn choose_content_type(body: &str) -> &'static str {
     }
 }
 
+/// Returns a text that ends with a body, in one line. Of a page of HTML it has the title, since its start says nothing.
+pub(crate) fn to_quote(text: &str) -> String {
+    let lowercase = text.to_ascii_lowercase();
+    let find_title = || {
+        let page = lowercase.find("<!doctype html").or(lowercase.find("<html"))?;
+        let start = page + lowercase[page..].find("<title>")? + "<title>".len();
+        let title = &text[start..start + lowercase[start..].find('<')?];
+        Some(format!("{}a page with the title \"{}\"", &text[..page], title.trim()))
+    };
+    to_one_line(find_title().as_deref().unwrap_or(text))
+}
+
 /// Replaces each run of white space by one space.
 pub(crate) fn to_one_line(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")

@@ -17,7 +17,7 @@ use crate::base::rounded::format_time;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::base::time::Time;
 use crate::deployment::REQUESTS;
-use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_refusal, to_one_line};
+use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_refusal, to_quote};
 use crate::node::Interface;
 use crate::node::wire::JsonBody;
 use crate::workload::echo::Event;
@@ -148,7 +148,7 @@ impl Workload for Requests {
 }
 
 fn shorten(text: &dyn fmt::Display) -> String {
-    printable(&truncate_chars(&to_one_line(&text.to_string()), MAX_TEXT_CHARS))
+    printable(&truncate_chars(&to_quote(&text.to_string()), MAX_TEXT_CHARS))
 }
 
 /// Returns a sentence with the error that an HTTP request has got, after a full stop, or "".

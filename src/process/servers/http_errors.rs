@@ -4,7 +4,7 @@ use super::site::Site;
 use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::deployment::Deployment;
-use crate::deployment::http::{HttpError, HttpRequest, Objection, Stage, to_one_line};
+use crate::deployment::http::{HttpError, HttpRequest, Objection, Stage, to_quote};
 use crate::node::Rejection;
 use crate::process::Body;
 use crate::process::line::{shorten, type_tag};
@@ -18,7 +18,7 @@ pub(super) fn describe_http_error(deployment: &Deployment, request: &Body, rejec
 }
 
 fn quote(rejection: &Rejection, advice: Option<String>) -> String {
-    let words = format!("got {}", shorten(&to_one_line(&rejection.text)));
+    let words = format!("got {}", shorten(&to_quote(&rejection.text)));
     match advice {
         Some(advice) if words.ends_with('.') => format!("{words} {advice}"),
         Some(advice) => format!("{words}. {advice}"),
@@ -46,7 +46,29 @@ fn count_successes(entry: &Entry<Body, Body>) -> usize {
     }
 }
 
-/// Ends a run without a verdict if a `keep` has never found its value, or if the server has hung up on every request.
+/// Returns whether the error of an operation shows a wrong template: a `keep` that has never found its value, or a request
+/// of a check that is always refused without any fault.
+fn is_wrong_template(
+    site: &Site,
+    entry: &Entry<Body, Body>,
+    error: &HttpError,
+    history: &[Entry<Body, Body>],
+) -> bool {
+    let lacks_value = matches!(error.cause.objection(), Some(Objection::NoValue(_)));
+    let is_refused_read = !site.has_faults()
+        && error.is_refusal()
+        && HttpRequest::from_json(&entry.request.text).is_some_and(|request| request.listing.is_some())
+        && history.iter().any(|other| matches!(other.outcome, Outcome::Ok(_)));
+    let got_further = |other: &Entry<Body, Body>| {
+        count_successes(other) > count_successes(entry)
+            && type_tag(&other.request.text) == type_tag(&entry.request.text)
+    };
+    (lacks_value || is_refused_read)
+        && !matches!(error.stage, Stage::Login { .. })
+        && !history.iter().any(got_further)
+}
+
+/// Ends a run without a verdict if a template is wrong, or if the server has hung up on every request.
 pub(super) fn report_wrong_template(site: &mut Site, history: &[Entry<Body, Body>], now: Time) {
     if site.deployment.clients.http.is_none() || site.run.first_violation().is_some() {
         return;
@@ -59,20 +81,15 @@ pub(super) fn report_wrong_template(site: &mut Site, history: &[Entry<Body, Body
     });
     let describe = |entry: &Entry<Body, Body>| {
         let (rejection, error) = find_error(entry)?;
-        let kind = type_tag(&entry.request.text);
-        let words = if has_answer {
-            let lacks_value = matches!(error.cause.objection(), Some(Objection::NoValue(_)));
-            let got_further = |other: &Entry<Body, Body>| {
-                count_successes(other) > count_successes(entry) && type_tag(&other.request.text) == kind
-            };
-            if !lacks_value || matches!(error.stage, Stage::Login { .. }) || history.iter().any(got_further) {
-                return None;
-            }
+        let words = if !has_answer {
+            quote(rejection, Some(site.deployment.advise_on_silence(&error)?))
+        } else if is_wrong_template(site, entry, &error, history) {
             describe_http_error(site.deployment, &entry.request, rejection)
         } else {
-            quote(rejection, Some(site.deployment.advise_on_silence(&error)?))
+            return None;
         };
-        Some((entry.node, printable(&format!("no `{}` succeeded. The first {words}", shorten(&kind)))))
+        let kind = shorten(&type_tag(&entry.request.text));
+        Some((entry.node, printable(&format!("no `{kind}` succeeded. The first {words}"))))
     };
     if let Some((node, text)) = history.iter().filter(is_early).find_map(describe) {
         site.report_with_logs(node, now, ViolationKind::NoSuccess, text, Vec::new());

@@ -208,6 +208,13 @@ fn a_mistake_in_a_template_gets_its_line_the_response_and_advice() {
             "token",
             ["has only 5 records", ":19: checks.notes: if the listing has more pages, correct `next`"],
         ),
+        (
+            TOKEN,
+            "GET /users",
+            "GET /user",
+            "token",
+            ["404 Said: a page with the title \"Oops\"", ":20: checks.users: check the method and the path"],
+        ),
         (TOKEN, "", "", "tls", ["the port speaks TLS", ":7: clients.http: the client has no TLS"]),
         (
             TOKEN,
