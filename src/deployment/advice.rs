@@ -78,7 +78,9 @@ impl Deployment {
             Stage::Login { number, .. } => {
                 return clients.login.locate_steps("clients.login").into_iter().nth(number.checked_sub(1)?);
             }
-            Stage::Failed(number) | Stage::InDoubt(number) => number.checked_sub(1)?,
+            Stage::Failed(number) | Stage::InDoubt(number) | Stage::AfterRetry(number) => {
+                number.checked_sub(1)?
+            }
             Stage::First | Stage::Page(_) => 0,
         };
         if request.listing.is_some() {

@@ -26,6 +26,9 @@ pub(super) const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", 
 /// The headers that decide how messages are framed and encoded, which is up to the client.
 const RESERVED_HEADERS: [&str; 4] = ["content-length", "transfer-encoding", "accept-encoding", "upgrade"];
 
+/// The last segments of the paths with which forms delete a record.
+const DELETE_WORDS: [&str; 3] = ["delete", "destroy", "remove"];
+
 /// Maximum number of pages of a listing.
 pub(crate) const MAX_PAGES: usize = 1_000;
 
@@ -147,6 +150,8 @@ impl HttpRequest {
     }
 
     /// Returns the type and the method of each request of the flow, including those that shrinking has removed.
+    ///
+    /// A form has no DELETE, so a later POST to a path such as /notes/7/delete counts as one.
     pub(crate) fn list_planned_steps(&self) -> Vec<(&str, &str)> {
         let named = self.kind.split(KIND_SEPARATOR).map(|kind| {
             let (method, _) = kind.split_once(' ')?;
@@ -159,6 +164,11 @@ impl HttpRequest {
             && named.iter().zip(&steps).all(|(named, step)| named.1 == step.1)
         {
             steps = named;
+        }
+        for (kind, method) in steps.iter_mut().skip(1) {
+            if *method == "POST" && DELETE_WORDS.contains(&to_last_segment(kind)) {
+                *method = "DELETE";
+            }
         }
         steps
     }
@@ -215,6 +225,21 @@ pub(crate) fn is_refusal(request: &str, rejection: &Rejection) -> bool {
 /// Returns whether a request with this method stores something.
 pub(crate) fn is_write(method: &str) -> bool {
     matches!(method, "POST" | "PUT" | "PATCH")
+}
+
+fn to_last_segment(kind: &str) -> &str {
+    let path = kind.split('?').next().unwrap_or_default();
+    path.trim_end_matches('/').rsplit('/').next().unwrap_or_default()
+}
+
+/// Returns whether a DELETE of this type is for the record of its flow. `DELETE /cart` and `DELETE /notes/$NOTE/star` are not.
+pub(crate) fn names_record(kind: &str, body: &str) -> bool {
+    let last_segment = to_last_segment(kind);
+    let query = kind.split_once('?').map_or("", |(_, query)| query);
+    !body.is_empty()
+        || DELETE_WORDS.contains(&last_segment)
+        || last_segment.contains('$')
+        || query.contains('$')
 }
 
 /// Returns the type of a body for which no header names one.

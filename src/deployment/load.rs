@@ -61,7 +61,7 @@ impl Clients {
         (0..count).map(draw).collect()
     }
 
-    /// Returns each flow of `send` up to its first DELETE, with keys that differ as far as possible.
+    /// Returns each flow of `send` whole and up to its last write, with keys that differ as far as possible.
     pub(crate) fn list_samples(&self, round: usize) -> Vec<HttpRequest> {
         let mut samples = Vec::new();
         let mut key = 0;
@@ -69,11 +69,20 @@ impl Clients {
             if flow.uses(Variable::Key) || self.has_in_headers(Variable::Key) {
                 key = key % self.key_count() + 1;
             }
-            let id = RequestId::Load(round * self.send.len() + index);
-            let mut request = self.fill(flow, &Values { id, key, second_key: 1 + key % self.key_count() });
-            let first_delete = request.then.iter().position(|step| step.method == "DELETE");
-            request.then.truncate(first_delete.unwrap_or(usize::MAX));
-            if request.method != "DELETE" || !request.then.is_empty() {
+            let fill = |number| {
+                let id = RequestId::Load(2 * (round * self.send.len() + index) + number);
+                self.fill(flow, &Values { id, key, second_key: 1 + key % self.key_count() })
+            };
+            let mut request = fill(0);
+            let methods = Vec::from_iter(request.list_planned_steps().into_iter().map(|(_, method)| method));
+            let last_write = methods.iter().rposition(|method| is_write(method));
+            if let Some(last_write) = last_write
+                && methods[last_write..].contains(&"DELETE")
+            {
+                samples.push(fill(1));
+                request.then.truncate(last_write);
+            }
+            if request.method != "DELETE" || last_write.is_some() {
                 samples.push(request);
             }
         }
@@ -202,7 +211,8 @@ impl Deployment {
     pub(crate) fn has_open_listings(&self) -> bool {
         let listings = Vec::from_iter(self.checks.values().filter(|check| check.demand.is_about_writes()));
         let writes = self.clients.send.iter().filter(|flow| flow.steps.iter().any(RequestTemplate::is_write));
-        let has_several_types = self.clients.requests.is_some() || writes.count() > 1;
+        let has_several_types =
+            self.clients.requests.is_some() || writes.map(|flow| flow.steps.len()).sum::<usize>() > 1;
         has_several_types && listings.len() > 1 && listings.iter().any(|check| check.of().is_none())
     }
 

@@ -173,7 +173,15 @@ impl Sender<'_> {
                     _ => Stage::Failed(number),
                 };
                 let code = if has_changed_state { ErrorCode::Crash } else { failed.failure.to_code() };
-                (code, failed.into_error(stage, number))
+                let error = failed.into_error(stage, number);
+                (
+                    code,
+                    if last.is_repeated {
+                        HttpError { stage: Stage::AfterRetry(number), ..error }
+                    } else {
+                        error
+                    },
+                )
             })?;
             has_changed_state |= is_write(&step.method) || step.method == "DELETE";
             last = HttpResponse { is_repeated: last.is_repeated || response.is_repeated, ..response.into() };
@@ -286,7 +294,7 @@ impl Sender<'_> {
         purpose: Purpose,
     ) -> Option<Objection> {
         if purpose == Purpose::Login && is_write(&request.method) {
-            self.session.note_landing(response);
+            self.session.note_landing(request, response);
         }
         let unless = request.unless.as_ref().or(self.settings.unless.as_ref());
         if self.session.is_redirected_to_login(response) {

@@ -35,6 +35,8 @@ pub(crate) enum Stage {
     Failed(usize),
     /// A later request of a flow, which may have had an effect.
     InDoubt(usize),
+    /// A later request of a flow in which an earlier attempt may still have an effect.
+    AfterRetry(usize),
     /// A request of `login`, before this request of the flow.
     Login { number: usize, before: usize },
     /// A later page of a listing.
@@ -100,6 +102,22 @@ impl HttpError {
     pub(crate) fn is_refusal(&self) -> bool {
         self.cause.is_refusal()
     }
+
+    /// Returns whether the node has not accepted the credentials. A working one would, even as a follower.
+    pub(crate) fn is_denied_login(&self) -> bool {
+        matches!(self.stage, Stage::Login { .. }) && self.status() == Some(401)
+    }
+
+    /// Returns the error with other words in place of those that the server has chosen.
+    pub(crate) fn map_words(self, map: impl Fn(&str) -> String) -> HttpError {
+        let cause = match self.cause {
+            Cause::Response { objection, status, reason, body } => {
+                Cause::Response { objection, status, reason: map(&reason), body: map(&body) }
+            }
+            Cause::NoResponse(words) => Cause::NoResponse(words),
+        };
+        HttpError { cause, ..self }
+    }
 }
 
 impl Cause {
@@ -136,6 +154,9 @@ impl Stage {
             ["an", "error", "at", "login", "request", number, "before", "request", before] => {
                 Stage::Login { number: number.parse().ok()?, before: before.parse().ok()? }
             }
+            ["an", "error", "after", "a", "retry", "at", "request", number] => {
+                Stage::AfterRetry(number.parse().ok()?)
+            }
             ["an", "error", "at", "page", number] => Stage::Page(number.parse().ok()?),
             _ => return None,
         };
@@ -154,6 +175,7 @@ impl fmt::Display for HttpError {
             Stage::Login { number, before } => {
                 write!(f, "an error at login request {number} before request {before}: ")?;
             }
+            Stage::AfterRetry(number) => write!(f, "an error after a retry at request {number}: ")?,
             Stage::Page(number) => write!(f, "an error at page {number}: ")?,
         }
         self.cause.fmt(f)
@@ -190,6 +212,7 @@ mod tests {
             Stage::InDoubt(3),
             Stage::Login { number: 2, before: 1 },
             Stage::Login { number: 1, before: 4 },
+            Stage::AfterRetry(2),
             Stage::Page(10),
         ];
         let objections =

@@ -102,6 +102,12 @@ impl Selector {
 
     /// Returns the values of a body, without those that are null or empty. A body may be several JSON values in a row.
     pub(crate) fn select(&self, body: &str) -> Vec<Value> {
+        let mut values = self.select_even_empty(body);
+        values.retain(|value| !value.is_null() && value != "");
+        values
+    }
+
+    fn select_even_empty(&self, body: &str) -> Vec<Value> {
         let mut values = Vec::new();
         match &self.kind {
             SelectorKind::Json(path) => {
@@ -116,17 +122,16 @@ impl Selector {
             }
             SelectorKind::Header(_) | SelectorKind::Cookie(_) => {}
         }
-        values.retain(|value| !value.is_null() && value != "");
         values
     }
 
-    /// Returns the records of a listing. A list that is selected stands for its items.
+    /// Returns the records of a listing, also those without an id. A list that is selected stands for its items.
     pub(crate) fn select_records(&self, body: &str) -> Vec<Value> {
         let to_items = |value| match value {
             Value::Array(items) => items,
             other => vec![other],
         };
-        self.select(body).into_iter().flat_map(to_items).collect()
+        self.select_even_empty(body).into_iter().flat_map(to_items).collect()
     }
 }
 

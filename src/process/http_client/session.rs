@@ -9,7 +9,7 @@ use super::response::{Response, decode_cookie};
 use super::{HttpClient, Kept};
 use crate::base::hash::IndexMap;
 use crate::deployment::http::selector::{SelectorKind, to_text};
-use crate::deployment::http::{Cause, Objection, Selector, is_write};
+use crate::deployment::http::{Cause, HttpRequest, Objection, Selector, is_write};
 
 /// The last segments of paths that are login pages, without `-`, `_` and an extension.
 const LOGIN_WORDS: [&str; 3] = ["login", "logon", "signin"];
@@ -23,8 +23,8 @@ pub(super) struct Session<'a> {
     kept: Kept,
     /// The value of each cookie, by its path and its name.
     cookies: IndexMap<(String, String), String>,
-    /// Whether a login redirects to `/`, which is then no login page.
-    lands_on_root: bool,
+    /// The target to which a successful login redirects, which is then no login page.
+    landing: Option<String>,
     new_secrets: Vec<String>,
 }
 
@@ -35,7 +35,7 @@ impl<'a> Session<'a> {
             is_open: false,
             kept: Kept::default(),
             cookies: IndexMap::default(),
-            lands_on_root: false,
+            landing: None,
             new_secrets: Vec::new(),
         }
     }
@@ -124,25 +124,37 @@ impl<'a> Session<'a> {
         cookies.map(|((_, name), value)| format!("{name}={value}")).collect()
     }
 
-    /// Records where the response to the credentials leads.
-    pub(super) fn note_landing(&mut self, response: &Response) {
-        self.lands_on_root |= find_target(response).is_some_and(|path| path.is_empty());
+    /// Records where the response to the credentials leads, if that is `/` or the request's own `ok` calls it a success.
+    pub(super) fn note_landing(&mut self, request: &HttpRequest, response: &Response) {
+        let is_named_ok = request.ok.as_ref().is_some_and(|ok| ok.contains(response.status));
+        if let Some(target) = find_target(response)
+            && (is_named_ok || to_page(&target).is_empty())
+        {
+            self.landing = Some(target);
+        }
     }
 
     /// Returns whether a response redirects to a path of `login` up to its first write, or to one with a name such as /login.
     pub(super) fn is_redirected_to_login(&self, response: &Response) -> bool {
         let Some(target) = find_target(response) else { return false };
-        if !self.has_login() || (target.is_empty() && self.lands_on_root) {
-            return false;
+        let last_segment = to_page(&target).rsplit('/').next().unwrap_or_default().to_ascii_lowercase();
+        let word = last_segment.split('.').next().unwrap_or_default().replace(['-', '_'], "");
+        if LOGIN_WORDS.contains(&word.as_str()) {
+            return self.has_login();
         }
 
         let login = &self.settings.login;
         let first_write = login.iter().position(|request| is_write(&request.method));
         let mut requests = login[..first_write.map_or(0, |index| index + 1)].iter();
-        let last_segment = target.rsplit('/').next().unwrap_or_default().to_ascii_lowercase();
-        let word = last_segment.split('.').next().unwrap_or_default().replace(['-', '_'], "");
-        requests.any(|request| to_page(&request.path) == target) || LOGIN_WORDS.contains(&word.as_str())
+        self.landing.as_ref() != Some(&target) && requests.any(|request| is_page_of(&request.path, &target))
     }
+}
+
+/// Returns whether a target is the page of a request. With a single script for all pages, the first parameter tells them apart.
+fn is_page_of(path: &str, target: &str) -> bool {
+    let first_parameter = path.split(['?', '&']).nth(1);
+    to_page(path) == to_page(target)
+        && first_parameter.is_none_or(|first| target.split(['?', '&']).any(|other| other == first))
 }
 
 fn has_expired(cookie: &Cookie<'_>) -> bool {
@@ -153,16 +165,14 @@ fn has_expired(cookie: &Cookie<'_>) -> bool {
     }
 }
 
-/// Returns the page to which a response redirects.
+/// Returns the path and the query to which a response redirects.
 fn find_target(response: &Response) -> Option<String> {
     if !(300..400).contains(&response.status) {
         return None;
     }
     let link = response.find_header("location")?;
     // A bare name is a relative link here, since it cannot be a cursor.
-    let path =
-        resolve_link(&response.path, link).or_else(|| resolve_link(&response.path, &format!("{link}?")))?;
-    Some(to_page(&path).to_owned())
+    resolve_link(&response.path, link).or_else(|| resolve_link(&response.path, &format!("{link}?")))
 }
 
 /// Returns a path without its query and a last slash.

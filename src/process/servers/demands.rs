@@ -12,6 +12,7 @@ use super::once_in::places::Places;
 use super::once_in::records::IdFinder;
 use super::site::Site;
 use super::writes::{Fate, IsDue, Write, list_writes};
+use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::deployment::http::{HttpError, to_one_line};
@@ -20,7 +21,7 @@ use crate::process::erased_workload::Grace;
 use crate::process::line::{shorten, type_tag};
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::checks::{CheckFailure, Outlook};
-use crate::process::virtual_time::listed_writes::{Baseline, ListedWrites};
+use crate::process::virtual_time::listed_writes::{Baseline, ListedKinds, ListedWrites};
 use crate::process::{Body, lock};
 use crate::workload::{Entry, Outcome, Phase, Problem, Reason};
 
@@ -144,7 +145,7 @@ impl Checks {
             let due = if is_late { write.completed.at + site.timeline.settle } else { write.completed.at };
             due <= read.invoked.at
         };
-        let writes = list_own_writes(site, name, check, history, &is_due);
+        let writes = list_own_writes(site, name, check, listing, history, &is_due);
 
         let (writes, outputs, has_faults) = (&writes[..], &listing.pages()[..], site.has_faults());
         let objection = if matches!(check.demand, Demand::OnceIn { .. }) {
@@ -185,6 +186,23 @@ impl Checks {
             None => {}
         }
 
+        if let Baseline::Known(listed) = &site.run.baseline {
+            if !listed.is_complete(site.deployment) && check.of().is_none() {
+                return Err(Objection::Unclear {
+                    text:
+                        "the run without faults that tells which writes it must list did not reach all checks"
+                            .to_owned(),
+                    advice: "correct what `rumormill test` reports, or name the writes with `of`".to_owned(),
+                    outlook: Outlook::Final,
+                });
+            }
+            if let Some(write) = writes.iter().find(|write| listed.keeps_deleted(name, &write.kind)) {
+                let kind = printable(&shorten(&write.kind));
+                return Ok(Some(format!(
+                    "does not cover deletes of `{kind}`: it keeps their ids even without faults"
+                )));
+            }
+        }
         if writes.iter().any(|write| write.fate == Fate::Stored) {
             return Ok(None);
         }
@@ -255,17 +273,32 @@ fn to_failure(
     }
 }
 
-/// Returns the writes that a check looks for.
+/// Returns the writes that a check looks for: those of the types that it lists, in this run or without faults.
 fn list_own_writes(
     site: &Site,
     name: &str,
     check: &Check,
+    listing: &Listing,
     history: &[Entry<Body, Body>],
     is_due: IsDue<'_>,
 ) -> Vec<Write> {
-    let mut writes = list_writes(history, check.of(), is_due);
-    if let (Baseline::Known(listed), None) = (&site.run.baseline, check.of()) {
-        writes.retain(|write| listed.belongs_to(name, &write.kind, write.key.as_ref(), site.deployment));
+    let all = list_writes(history, check.of(), is_due);
+    let Baseline::Known(listed) = &site.run.baseline else { return all };
+    let finder = IdFinder::new(all.iter().map(|write| write.id.as_str()).collect());
+    let counts = finder.count_listed(&listing.pages(), check.layout.ids.as_ref());
+    let shown = all.iter().filter(|write| counts.contains_key(&*write.id));
+    let shown_kinds = IndexSet::from_iter(shown.map(|write| &write.kind));
+
+    let mut writes = all.clone();
+    writes.retain(|write| {
+        check.of().is_some()
+            || shown_kinds.contains(&write.kind)
+            || listed.belongs_to(name, &write.kind, write.key.as_ref(), site.deployment)
+    });
+    for write in &mut writes {
+        if write.fate == Fate::Deleted && listed.keeps_deleted(name, &write.kind) {
+            write.fate = Fate::Unknown;
+        }
     }
     writes
 }
@@ -324,8 +357,19 @@ fn record_listing(
         // A wrong `ids` is an error of this check, and must not hand its writes to another.
         counts = finder.count_listed(&listing.pages(), None);
     }
-    let found = writes.iter().filter(|write| counts.contains_key(&*write.id));
-    listed.0.entry(name.to_owned()).or_default().extend(found.map(|write| write.kind.clone()));
+    let mut kinds = ListedKinds::default();
+    for write in &writes {
+        if write.fate == Fate::Stored {
+            listed.acknowledged.insert(write.kind.clone());
+        }
+        if counts.contains_key(&*write.id) {
+            kinds.all.insert(write.kind.clone());
+            if write.fate == Fate::Deleted {
+                kinds.deleted.insert(write.kind.clone());
+            }
+        }
+    }
+    listed.checks.insert(name.to_owned(), kinds);
     if counts.is_empty() {
         let text = format!("{} has no id", listing.name);
         return Err(Objection::Unclear { text, advice: String::new(), outlook: Outlook::Lagging });

@@ -39,9 +39,12 @@ fn find_error(entry: &Entry<Body, Body>) -> Option<(&Rejection, HttpError)> {
 fn count_successes(entry: &Entry<Body, Body>) -> usize {
     match find_error(entry).map(|(_, error)| error.stage) {
         _ if matches!(entry.outcome, Outcome::Ok(_)) => usize::MAX,
-        Some(Stage::Failed(number) | Stage::InDoubt(number) | Stage::Login { before: number, .. }) => {
-            number.saturating_sub(1)
-        }
+        Some(
+            Stage::Failed(number)
+            | Stage::InDoubt(number)
+            | Stage::AfterRetry(number)
+            | Stage::Login { before: number, .. },
+        ) => number.saturating_sub(1),
         Some(Stage::First | Stage::Page(_)) | None => 0,
     }
 }

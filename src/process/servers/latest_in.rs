@@ -119,16 +119,17 @@ impl Registers<'_> {
         let entry = &self.history[write.position];
         let possible = RegisterWrite { value, invoked: entry.invoked, acknowledged: None };
         let certain = RegisterWrite { acknowledged: Some(entry.completed), ..possible };
-        let updates = match write.fate {
+        let mut updates = match write.fate {
             Fate::Refused => vec![],
             Fate::Deleted => vec![RegisterWrite { value: None, ..certain }],
-            Fate::Unknown if write.may_be_deleted => {
-                vec![possible, RegisterWrite { value: None, ..possible }]
-            }
             Fate::Unknown => vec![possible],
             Fate::Stored if write.is_repeated => vec![certain, possible],
             Fate::Stored => vec![certain],
         };
+        let is_settled = matches!(write.fate, Fate::Stored | Fate::Deleted) && !write.is_repeated;
+        if write.may_be_deleted && !is_settled {
+            updates.push(RegisterWrite { value: None, ..possible });
+        }
         updates.into_iter().map(|update| (write.position, update)).collect()
     }
 

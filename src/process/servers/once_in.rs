@@ -7,7 +7,7 @@ use super::demands::{Mismatch, Objection};
 use super::writes::{Effect, Fate, Write, list_effects};
 use crate::base::hash::IndexMap;
 use crate::deployment::Check;
-use crate::deployment::http::HttpRequest;
+use crate::deployment::http::{HttpRequest, KIND_SEPARATOR};
 use crate::process::Body;
 use crate::process::line::shorten;
 use crate::process::virtual_time::checks::Outlook;
@@ -96,6 +96,12 @@ impl Comparison<'_> {
             }
             text += &format!(". If these are one record, {advice}");
         }
+        if flaw == Flaw::Repeated
+            && is_universal
+            && let Some(ids) = &self.check.layout.ids
+        {
+            text += &format!(". Make sure that `{ids}` selects one value in each record");
+        }
         if flaw == Flaw::Lost {
             let listed = Vec::from_iter(writes.values().filter(|other| counts.contains_key(&*other.id)));
             if !self.has_faults && self.is_first_page(&listed, &flawed) {
@@ -155,7 +161,10 @@ impl Comparison<'_> {
         let is_overwritten = |other: &&Write| other.kind == write.kind && other.key == write.key;
         let is_update =
             write.key.is_some() && ["PUT ", "PATCH "].iter().any(|start| write.kind.starts_with(start));
-        if !is_kind_listed && !listed.is_empty() && peers.len() >= MIN_IDS_FOR_ADVICE {
+        if !is_kind_listed && !self.has_faults && write.kind.contains(KIND_SEPARATOR) {
+            ". A flow must leave its id, unless it ends with a DELETE or a POST to a path such as /delete"
+                .to_owned()
+        } else if !is_kind_listed && !listed.is_empty() && peers.len() >= MIN_IDS_FOR_ADVICE {
             "; if that is intended, name the writes of this listing with `of`".to_owned()
         } else if self.has_faults {
             String::new()

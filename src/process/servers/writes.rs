@@ -4,7 +4,9 @@
 
 use serde_json::Value;
 
-use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, KIND_SEPARATOR, Stage, is_write};
+use crate::deployment::http::{
+    HttpError, HttpRequest, HttpResponse, KIND_SEPARATOR, Stage, is_write, names_record,
+};
 use crate::process::Body;
 use crate::workload::{Entry, Outcome, Phase, Reason};
 
@@ -73,12 +75,14 @@ fn to_write(
     effects.resize(steps.len(), Effect::Impossible);
     let mut fate = Fate::Refused;
     let mut may_be_deleted = false;
-    for (&(kind, method), effect) in steps.iter().zip(effects) {
+    for (index, (&(kind, method), effect)) in steps.iter().zip(effects).enumerate() {
         if is_counted(kind, method) {
             fate = fate.after_write(effect);
-        } else if method == "DELETE" && fate != Fate::Refused {
-            fate = fate.after_delete(effect);
-            may_be_deleted |= effect != Effect::Impossible;
+        } else if method == "DELETE" && effect != Effect::Impossible {
+            let step = request.as_ref().and_then(|request| request.steps().nth(index));
+            let is_own = step.is_some_and(|step| names_record(kind, &step.body));
+            fate = fate.after_delete(if is_own { effect } else { Effect::Possible });
+            may_be_deleted = true;
         }
     }
 
@@ -112,9 +116,9 @@ impl Fate {
 
     fn after_delete(self, effect: Effect) -> Fate {
         match (effect, self) {
-            (Effect::Certain, _) => Fate::Deleted,
+            (Effect::Certain, Fate::Stored | Fate::Unknown) => Fate::Deleted,
             (Effect::Possible, Fate::Stored) => Fate::Unknown,
-            (Effect::Possible | Effect::Impossible, _) => self,
+            (Effect::Certain | Effect::Possible | Effect::Impossible, _) => self,
         }
     }
 }
@@ -129,7 +133,7 @@ pub(super) fn list_effects(entry: &Entry<Body, Body>, count: usize) -> Vec<Effec
         Outcome::Info(_) | Outcome::Open => None,
     };
     let (number, effect) = match error.map(|error| error.stage) {
-        None | Some(Stage::Page(_)) => return vec![Effect::Possible; count],
+        None | Some(Stage::Page(_) | Stage::AfterRetry(_)) => return vec![Effect::Possible; count],
         Some(Stage::First) => (1, Effect::Possible),
         Some(Stage::InDoubt(number)) => (number, Effect::Possible),
         Some(Stage::Failed(number) | Stage::Login { before: number, .. }) => (number, Effect::Impossible),

@@ -35,21 +35,41 @@ pub(crate) enum Baseline {
     Known(Arc<ListedWrites>),
 }
 
-/// The types of the writes that each check lists, by its name.
+/// What the checks have listed in the run without faults.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ListedWrites(pub(crate) IndexMap<String, IndexSet<String>>);
+pub(crate) struct ListedWrites {
+    /// By the name of each check that was reached.
+    pub(crate) checks: IndexMap<String, ListedKinds>,
+    /// The types of the writes that were acknowledged.
+    pub(crate) acknowledged: IndexSet<String>,
+}
+
+/// The types of the writes that one check has listed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ListedKinds {
+    pub(crate) all: IndexSet<String>,
+    /// Those that it has listed although their flow had deleted them.
+    pub(crate) deleted: IndexSet<String>,
+}
 
 impl ListedWrites {
-    pub(super) fn is_complete(&self, deployment: &Deployment) -> bool {
+    pub(crate) fn is_complete(&self, deployment: &Deployment) -> bool {
         deployment
             .checks
             .iter()
-            .all(|(name, check)| !check.demand.is_about_writes() || self.0.contains_key(name))
+            .all(|(name, check)| !check.demand.is_about_writes() || self.checks.contains_key(name))
     }
 
-    /// Returns whether the check with this name looks for the writes of a type. If no check lists them, all do.
+    /// Returns whether a check keeps the ids that a DELETE removes from another check, as an audit log does.
+    pub(crate) fn keeps_deleted(&self, name: &str, kind: &str) -> bool {
+        self.checks.get(name).is_some_and(|kinds| kinds.deleted.contains(kind))
+            && self.checks.values().any(|kinds| kinds.all.contains(kind) && !kinds.deleted.contains(kind))
+    }
+
+    /// Returns whether the run has shown that the check with this name must list the writes of a type.
     ///
-    /// But a write with a key may only have been overwritten, so it then belongs to `latest_in` alone.
+    /// If they were acknowledged and no check lists them, all must. But a write with a key may only have been overwritten,
+    /// so it then belongs to `latest_in` alone.
     pub(crate) fn belongs_to(
         &self,
         name: &str,
@@ -57,8 +77,9 @@ impl ListedWrites {
         key: Option<&serde_json::Value>,
         deployment: &Deployment,
     ) -> bool {
-        if self.0.values().any(|kinds| kinds.contains(kind)) {
-            return self.0.get(name).is_some_and(|kinds| kinds.contains(kind));
+        let is_listed = self.checks.values().any(|kinds| kinds.all.contains(kind));
+        if is_listed || !self.acknowledged.contains(kind) || !self.is_complete(deployment) {
+            return self.checks.get(name).is_some_and(|kinds| kinds.all.contains(kind));
         }
 
         let mut open =

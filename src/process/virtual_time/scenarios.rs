@@ -260,6 +260,7 @@ impl ExternalProtocol {
             return Baseline::Known(listed.clone());
         }
 
+        let cancellation = cancellation::Cancellation::new();
         let recorded = Arc::new(Mutex::new(ListedWrites::default()));
         let extras = Extras { baseline: Some(&Baseline::Recording(recorded.clone())), ..Extras::default() };
         let inspection = self.pool.replace_inspection(None);
@@ -267,8 +268,7 @@ impl ExternalProtocol {
         self.pool.replace_inspection(inspection);
 
         let listed = Arc::new(lock(&recorded).clone());
-        // A run that has not reached its checks may have been cancelled.
-        if listed.is_complete(deployment) {
+        if cancellation.check().is_none() {
             known.insert(hash, listed.clone());
         }
         Baseline::Known(listed)

@@ -10,7 +10,9 @@ use serde_json::Value;
 
 use crate::base::hash::IndexSet;
 use crate::deployment::Deployment;
+use crate::deployment::http::HttpError;
 use crate::deployment::templates::Syntax;
+use crate::node::Rejection;
 use crate::process::Body;
 use crate::scenario::Scenario;
 use crate::sim::Observer;
@@ -23,6 +25,9 @@ const MIN_BYTES: usize = 4;
 
 /// Minimum length of the beginning or the end of a secret that is masked at the edge of a packet, in bytes.
 const MIN_PART_BYTES: usize = 6;
+
+/// Minimum length of the beginning or the end of a secret that is masked anywhere, in bytes. A quote may have been cut.
+const MIN_CUT_BYTES: usize = 12;
 
 /// The keys whose values are the data of a packet.
 const PACKET_KEYS: [&str; 2] = ["text", "base64"];
@@ -60,11 +65,28 @@ impl Secrets {
         String::from_utf8_lossy(&self.mask_bytes(text.as_bytes())).into_owned()
     }
 
+    /// Masks what a server has said in an error, before any report quotes it.
+    pub(crate) fn mask_error(&self, request: &Body, rejection: Rejection) -> Rejection {
+        match HttpError::of(&request.text, &rejection) {
+            Some(error) if !self.0.is_empty() => {
+                Rejection { text: error.map_words(|words| self.mask(words)).to_string(), ..rejection }
+            }
+            Some(_) | None => rejection,
+        }
+    }
+
     fn mask_bytes(&self, data: &[u8]) -> Vec<u8> {
         let mut masked = data.to_vec();
-        for secret in &self.0 {
-            for start in memmem::find_iter(data, secret) {
-                masked[start..start + secret.len()].fill(b'*');
+        for secret in self.0.iter().map(String::as_bytes) {
+            let least = secret.len().min(MIN_CUT_BYTES);
+            for start in memmem::find_iter(data, &secret[..least]) {
+                let length = data[start..].iter().zip(secret).take_while(|(a, b)| a == b).count();
+                masked[start..start + length].fill(b'*');
+            }
+            for end in memmem::find_iter(data, &secret[secret.len() - least..]).map(|start| start + least) {
+                let length =
+                    data[..end].iter().rev().zip(secret.iter().rev()).take_while(|(a, b)| a == b).count();
+                masked[end - length..end].fill(b'*');
             }
         }
         masked
@@ -185,5 +207,6 @@ mod tests {
             r#"{{"password": "my ********", "body": ["\"****************"], "text": "*******, *******", "base64": "{stars}"}}"#
         );
         assert_eq!(secrets.mask_json(&json), expected);
+        assert_eq!(secrets.mask("has `a \"long\" toke ...`"), "has `************* ...`");
     }
 }

@@ -269,3 +269,36 @@ fn the_file_with_every_key_for_logins_passes() {
     let output = Workspace::new().run(["test", "--system", file.to_str().unwrap()]);
     assert_says(&output, 0, &["notes · settings"]);
 }
+
+#[test]
+fn only_a_delete_of_its_own_record_removes_an_id_and_not_from_an_audit_log() {
+    let rest = r#"send = [
+          ['POST /notes {"title": "$ID"}', "DELETE /cart"],
+          [{ send = 'POST /notes {"title": "$ID"}', keep.NOTE = "$.id" }, "POST /notes/$NOTE/delete"],
+          'POST /notes {"title": "$ID"}',
+        ]
+        [checks]
+        notes.once_in = "GET /notes"
+        audit.once_in = "GET /list/audit""#;
+    let Some(workspace) = notes(rest) else { return };
+    assert_says(&test(&workspace, ""), 0, &["the check audit does not cover deletes of `POST /notes`"]);
+    assert_says(&with_kill(&workspace, "run", "1999ms", "forgets-deletes"), 1, &["id00001 was deleted"]);
+}
+
+#[test]
+fn a_delete_before_a_refused_write_may_leave_its_key_empty() {
+    let rest = r#"keys = 1
+        rate = 1
+        send = ['PUT /settings/$KEY {"value": "$ID"}', ["DELETE /settings/$KEY", "PUT /refused $ID"]]
+        [checks]
+        settings.latest_in = "GET /settings/$KEY""#;
+    let Some(workspace) = notes(rest) else { return };
+    assert_says(&test(&workspace, ""), 0, &["checks passed settings"]);
+}
+
+#[test]
+fn errors_in_a_success_are_right_after_faults_if_they_also_come_without_them() {
+    let rest = "unless = '$.errors'\nsend = ['POST /notes {\"title\": \"$ID\"}']\n[checks]\nnotes.once_in = 'GET /notes'";
+    let Some(workspace) = notes(rest) else { return };
+    assert_says(&with_kill(&workspace, "run", "500ms", "sells-out"), 0, &["checks passed notes"]);
+}

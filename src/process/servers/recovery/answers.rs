@@ -97,12 +97,15 @@ impl Reply {
             Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => error,
             Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => return Reply::TimedOut,
         };
-        let status = HttpError::of(&entry.request.text, error).and_then(|error| error.status());
+        let http_error = HttpError::of(&entry.request.text, error);
+        let status = http_error.as_ref().and_then(HttpError::status);
         if matches!(status, Some(404 | 410)) {
             Reply::NotFound
         } else if status.is_none() && describes_state(error.code) {
             Reply::Served
-        } else if is_refusal(&entry.request.text, error) {
+        } else if is_refusal(&entry.request.text, error)
+            && !http_error.is_some_and(|error| error.is_denied_login())
+        {
             Reply::Refused
         } else {
             Reply::Failed
@@ -285,7 +288,7 @@ impl RequestType {
 fn is_safe_to_repeat(request: &Body) -> bool {
     HttpRequest::from_json(&request.text).is_some_and(|http| {
         let has_fresh_id = find_generated_id(&request.text).is_some() && http.id_only_in_header().is_none();
-        has_fresh_id || ["GET", "HEAD"].contains(&http.method.as_str())
+        has_fresh_id || http.steps().all(|step| ["GET", "HEAD"].contains(&step.method.as_str()))
     })
 }
 
