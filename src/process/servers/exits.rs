@@ -114,6 +114,14 @@ impl Exits {
         }
     }
 
+    /// Returns when a supervisor starts a server again. After `settle` it backs off, since each start takes real time.
+    fn find_restart_time(&self, site: &Site, node: NodeId, end: ProcessEnd, now: Time) -> Time {
+        if end == ProcessEnd::Exited(0) && !self.crashes.must_stay_up(node) {
+            return now + RESTART_DELAY;
+        }
+        now + stretch_pause(RESTART_DELAY, now.since(site.timeline.settled_at()))
+    }
+
     /// Forgets the failed children of a server that has started again, or has opened a port.
     pub(super) fn forget_children(&mut self, node: NodeId) {
         self.held_exits[node.index()].clear();
@@ -146,7 +154,8 @@ impl Servers {
                 server.has_done_a_round || (server.is_ready && now >= self.site.timeline.storm_end);
             server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);
             (server.is_ready, server.ready_at, server.last_end) = (false, None, Some(end));
-            self.site.agenda.add(find_restart_time(&self.site, end, now), Event::Start(me, start_count));
+            let restart_time = self.exits.find_restart_time(&self.site, me, end, now);
+            self.site.agenda.add(restart_time, Event::Start(me, start_count));
         } else if let Some(excuse) = excuse {
             server.is_ready = false;
             server.ready_at = None;
@@ -181,7 +190,7 @@ impl Servers {
         if is_error && self.site.run.boot_time.is_some() {
             self.exits.note_error(&mut self.site, me, end, now);
         } else if is_done && !self.site.nodes[me.index()].is_stopping {
-            self.exits.crashes.note_clean_exit(me);
+            self.exits.crashes.note_clean_exit(me, self.site.run.to_scenario_time(now));
         }
         self.readiness.advance_stage(&mut self.site, now);
         true
@@ -222,14 +231,6 @@ fn find_cause(site: &Site, node: NodeId, now: Time) -> Cause {
     let can_reach = |fault| site.contacts.can_reach(fault, node);
     let mut begun = site.faults.list.iter().filter(|fault| fault.period(site.timeline.storm_end).0 <= now);
     if site.faults.has_unlisted || begun.any(can_reach) { Cause::Fault } else { Cause::Unexplained }
-}
-
-/// Returns when a supervisor starts a server again. After `settle` it backs off, since each start takes real time.
-fn find_restart_time(site: &Site, end: ProcessEnd, now: Time) -> Time {
-    if end == ProcessEnd::Exited(0) {
-        return now + RESTART_DELAY;
-    }
-    now + stretch_pause(RESTART_DELAY, now.since(site.timeline.settled_at()))
 }
 
 /// Returns whether an end fails the run wherever it happens. To abort is a right response to a failed sync, a

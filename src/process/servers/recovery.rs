@@ -174,8 +174,7 @@ impl Comparison<'_> {
         }
 
         // One type that stops without faults, too, may be waiting for a lock or a job.
-        let is_dead =
-            self.answers.types.len() > 1 && !leaders.iter().any(|last| self.answers.is_live(last.node));
+        let is_dead = leaders.iter().all(|last| self.answers.is_dead(last.node));
         let stops_anyway = self.list_habits().any(|habit| habit == Habit::Stops);
         Some(if stops_anyway && !is_dead { Severity::Unknown } else { Severity::Failure })
     }

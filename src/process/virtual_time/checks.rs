@@ -126,6 +126,8 @@ pub(crate) struct ControlPlan {
 pub(crate) struct ControlHistory {
     pub(crate) run: Vec<Entry<Body, Body>>,
     pub(crate) probes: Vec<Entry<Body, Body>>,
+    /// The nodes whose servers have exited.
+    pub(crate) exited: Vec<NodeId>,
 }
 
 /// The questions to servers whose run has ended. Only `servers` can ask them, which some platforms lack.

@@ -66,6 +66,18 @@ fn a_fault_excuses_only_the_crashes_that_it_could_reach() {
 }
 
 #[test]
+fn a_server_that_stays_up_without_faults_must_not_keep_exiting_with_status_0() {
+    let role = "[roles.job]\nrun = 'test -e pid && exit; touch pid; sleep $ROUND; rm pid'\nready = 'true'\nrestart = true";
+    let Some(workspace) = system(role) else { return };
+    workspace.write(
+        "s.json",
+        r#"{"name": "s", "faults": [{"at": "0s", "for": "1ms", "fault": {"kill": ["job"]}}]}"#,
+    );
+    assert_says(&run(&workspace, "run s.json --env ROUND=1000"), 1, &["job did not stay up", "status 0"]);
+    assert_says(&run(&workspace, "run s.json --env ROUND=1"), 0, &[]);
+}
+
+#[test]
 fn a_crash_loop_fails_but_a_periodic_job_passes() {
     let role = "[roles.job]\ncount = 2\nrun = 'sleep 0.$((3 + $RUMORMILL_INDEX)); exit $STATUS'\nready = 'true'\nrestart = true";
     let Some(workspace) = system(role) else { return };

@@ -125,6 +125,7 @@ impl Examiner<'_, '_> {
         nodes.retain(|node| {
             !self.servers().site.is_gone(*node) && !self.run.may_stay_unready(*node, self.deployment)
         });
+        self.watch_quitting_servers(&nodes);
         for node in &nodes {
             require_ready_again(&mut self.servers().site, *node, start);
         }
@@ -162,6 +163,26 @@ impl Examiner<'_, '_> {
             }
             drop(guard);
             self.pause(stretch_pause(POLL_INTERVAL, now.since(start)))?;
+        }
+    }
+
+    /// Lets the exits with status 0 of a server count as crashes, if it keeps exiting since the faults, and its role
+    /// stays up without them.
+    fn watch_quitting_servers(&self, nodes: &[NodeId]) {
+        let Some(faults) = self.find_faulty_time(Time::ZERO) else { return };
+        let mut quitting = nodes.to_vec();
+        quitting.retain(|node| self.servers().exits.crashes.has_begun_to_quit(*node, faults.start));
+        if quitting.is_empty() {
+            return;
+        }
+
+        let plan = ControlPlan { requests: Vec::new(), repeat_count: 0 };
+        let Some(control) = self.run.run_control(&plan) else { return };
+        let role_of = |node: NodeId| self.deployment.role_of(node);
+        for node in quitting {
+            if control.exited.iter().all(|other| role_of(*other) != role_of(node)) {
+                self.servers().exits.crashes.require_to_stay_up(node);
+            }
         }
     }
 
@@ -303,7 +324,7 @@ impl Examiner<'_, '_> {
             repeat_count: (2 + answers.count_differing_requests()).min(MAX_CONTROL_REPEATS),
         };
         // If that run breaks, what has worked in this one must do.
-        let Some(ControlHistory { run, probes }) = self.run.run_control(&plan) else {
+        let Some(ControlHistory { run, probes, .. }) = self.run.run_control(&plan) else {
             return Some(Baseline::before_faults(answers));
         };
         let of_run = run.iter().enumerate().map(|(position, entry)| Attempt::of_run(position, entry));
@@ -324,7 +345,8 @@ impl Examiner<'_, '_> {
                 .iter()
                 .try_for_each(|request| self.exhaust(request, &answers.nodes, plan.repeat_count))
         });
-        ControlHistory { probes: self.cluster.history()[run.len()..].to_vec(), run }
+        let exited = self.servers().exits.crashes.list_exited();
+        ControlHistory { probes: self.cluster.history()[run.len()..].to_vec(), run, exited }
     }
 
     /// Repeats a request on each node until it fails there, also after a pause.
@@ -357,7 +379,7 @@ impl Examiner<'_, '_> {
         let mut failure = match doubt.symptom {
             Symptom::DownServer => self.describe_down_servers(&doubt),
             Symptom::SilentNode(index) | Symptom::UnservedType(index) | Symptom::Unproven(index) => {
-                self.describe_unserved(&doubt, &answers.types[index])
+                self.describe_unserved(&doubt, &answers.types[index], answers.nodes.len())
             }
             Symptom::StuckClient(number) => {
                 let Some(client) = probed.stuck_clients.iter().find(|client| client.number == number) else {
@@ -406,14 +428,14 @@ impl Examiner<'_, '_> {
         }
     }
 
-    fn describe_unserved(&self, doubt: &Doubt, requests: &RequestType) -> CheckFailure {
+    fn describe_unserved(&self, doubt: &Doubt, requests: &RequestType, node_count: usize) -> CheckFailure {
         let name = shorten_line(requests.name.as_bytes());
         let names = abbreviate_nodes(&doubt.nodes);
         let last = requests.find_decisive(doubt.nodes[0]).expect("the node was asked");
         let outcome = format!("at {}, `{name}` still {}", format_time(last.sent), last.words);
 
         let mut advice = String::new();
-        if last.reply != Reply::Refused {
+        if last.reply != Reply::Refused && node_count > 1 {
             advice = match HttpRequest::from_json(&last.request.text) {
                 Some(_) => ". A follower may refuse with a status such as 409 or 421",
                 None => ". The client of a follower may answer with error 11",

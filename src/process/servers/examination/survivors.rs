@@ -146,7 +146,7 @@ impl Examiner<'_, '_> {
                     Reply::Served => {}
                     // The node may be a follower.
                     Reply::Refused if attempt.reply == Reply::Refused => break,
-                    Reply::Refused | Reply::NotFound | Reply::Failed | Reply::TimedOut => {
+                    Reply::Refused | Reply::Denied | Reply::NotFound | Reply::Failed | Reply::TimedOut => {
                         self.warn_of_unchecked_clients(
                             "a new process fails a repeated request, too; add a read to the load",
                         );

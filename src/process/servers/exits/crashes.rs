@@ -1,4 +1,4 @@
-//! The errors with which supervised servers have exited. It knows no process.
+//! The exits of supervised servers. It knows no process.
 
 use rumormill_core::internal::ProcessEnd;
 
@@ -25,8 +25,9 @@ pub(crate) struct Crashes {
 struct Record {
     started_at: Time,
     crashes: Vec<Crash>,
-    /// Whether the server has exited with status 0 since its last crash, as a periodic job does.
-    has_finished: bool,
+    /// Its exits with status 0, as those of a periodic job. They are no crashes, unless it must stay up.
+    clean_exits: Vec<Crash>,
+    must_stay_up: bool,
 }
 
 struct Crash {
@@ -52,13 +53,51 @@ impl Crashes {
         self.records[node.index()].started_at = now;
     }
 
-    pub(crate) fn note_clean_exit(&mut self, node: NodeId) {
-        self.records[node.index()].has_finished = true;
+    pub(crate) fn note_clean_exit(&mut self, node: NodeId, now: Time) {
+        let record = &mut self.records[node.index()];
+        let exit = Crash {
+            at: now,
+            end: ProcessEnd::Exited(0),
+            uptime: now.since(record.started_at),
+            cause: Cause::Fault,
+        };
+        if record.must_stay_up {
+            record.crashes.push(exit);
+        } else {
+            record.clean_exits.push(exit);
+        }
+    }
+
+    /// Returns whether a server has exited with status 0 several times, but never before this time.
+    pub(crate) fn has_begun_to_quit(&self, node: NodeId, time: Time) -> bool {
+        matches!(&self.records[node.index()].clean_exits[..], [first, _, ..] if first.at >= time)
+    }
+
+    /// Lets all exits of a server count as crashes.
+    pub(crate) fn require_to_stay_up(&mut self, node: NodeId) {
+        let record = &mut self.records[node.index()];
+        record.must_stay_up = true;
+        record.crashes.append(&mut record.clean_exits);
+        record.crashes.sort_by_key(|crash| crash.at);
+    }
+
+    pub(crate) fn must_stay_up(&self, node: NodeId) -> bool {
+        self.records[node.index()].must_stay_up
+    }
+
+    /// Returns the nodes whose servers have exited in any way.
+    pub(crate) fn list_exited(&self) -> Vec<NodeId> {
+        let has_exited = |record: &Record| !record.crashes.is_empty() || !record.clean_exits.is_empty();
+        (0..)
+            .map(NodeId)
+            .zip(&self.records)
+            .filter(|(_, record)| has_exited(record))
+            .map(|(node, _)| node)
+            .collect()
     }
 
     pub(crate) fn note_crash(&mut self, node: NodeId, end: ProcessEnd, cause: Cause, now: Time) {
         let record = &mut self.records[node.index()];
-        record.has_finished = false;
         record.crashes.push(Crash { at: now, end, uptime: now.since(record.started_at), cause });
     }
 
@@ -72,9 +111,10 @@ impl Crashes {
     ///
     /// One crash under a fault is no reason for that doubt.
     pub(crate) fn is_watched(&self, node: NodeId, now: Time) -> bool {
-        let Record { started_at, crashes, has_finished } = &self.records[node.index()];
+        let Record { started_at, crashes, clean_exits, .. } = &self.records[node.index()];
         let Some(last) = crashes.last() else { return false };
         let is_suspect = crashes.len() > 1 || last.cause == Cause::Unexplained;
+        let has_finished = clean_exits.last().is_some_and(|exit| exit.at > last.at);
         is_suspect
             && !has_finished
             && (last.at >= *started_at || now.since(*started_at) <= last.uptime + last.uptime)
@@ -84,13 +124,13 @@ impl Crashes {
         self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time).count()
     }
 
-    /// Returns words such as "its server crashed 3 times after the faults, and last exited with status 1 at 8 s".
+    /// Returns words such as "its server ended 3 times after the faults, and last exited with status 1 at 8 s".
     pub(crate) fn describe_crashes_since(&self, node: NodeId, time: Time) -> Option<String> {
         let crashes =
             Vec::from_iter(self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time));
         let last = crashes.last()?;
         Some(format!(
-            "its server crashed {} after the faults, and last {} at {}",
+            "its server ended {} after the faults, and last {} at {}",
             format_count(crashes.len() as u64, "time"),
             describe_end(last.end),
             format_time(last.at)

@@ -28,6 +28,8 @@ pub(crate) enum Reply {
     Served,
     /// The deliberate answer of a working node, such as that of a follower.
     Refused,
+    /// The status 401 or 429. It may be right for a client, but no follower refuses with it.
+    Denied,
     /// The status 404 or 410. It may be right for a key, but no follower refuses with it.
     NotFound,
     /// An error that leaves the outcome unknown. It may come from the client alone.
@@ -101,6 +103,8 @@ impl Reply {
         let status = http_error.as_ref().and_then(HttpError::status);
         if matches!(status, Some(404 | 410)) {
             Reply::NotFound
+        } else if matches!(status, Some(401 | 429)) {
+            Reply::Denied
         } else if status.is_none() && describes_state(error.code) {
             Reply::Served
         } else if is_refusal(&entry.request.text, error)
@@ -114,7 +118,7 @@ impl Reply {
 
     /// Returns whether the node has evidently read the request, and declined it.
     pub(crate) fn is_decline(self) -> bool {
-        matches!(self, Reply::Refused | Reply::NotFound)
+        matches!(self, Reply::Refused | Reply::Denied | Reply::NotFound)
     }
 }
 
@@ -324,6 +328,28 @@ impl Answers {
         })
     }
 
+    /// Returns whether a node has failed a probe, and has answered nothing else in the end.
+    fn may_be_dead(&self, node: NodeId) -> bool {
+        let has_failed_probe = |requests: &RequestType| {
+            requests
+                .latest_on(node)
+                .next()
+                .is_some_and(|last| last.origin == Origin::Probe && last.reply >= Reply::Failed)
+        };
+        self.types.iter().any(has_failed_probe) && !self.is_live(node)
+    }
+
+    /// Returns whether a node fails each of several types. The quick failure of a duplicate does not count.
+    pub(super) fn is_dead(&self, node: NodeId) -> bool {
+        let is_failing = |requests: &&RequestType| {
+            let last = requests.latest_on(node).next();
+            last.is_some_and(|last| {
+                last.reply >= Reply::Failed && (requests.is_repeatable || last.has_waited())
+            })
+        };
+        self.types.iter().filter(is_failing).count() > 1 && !self.is_live(node)
+    }
+
     /// Returns the nodes that have yet to show that they answer this type.
     pub(crate) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
         let find_last = |node: NodeId| requests.find_decisive(node);
@@ -348,7 +374,7 @@ impl Answers {
             None if requests.is_repeatable => !self.is_live(*node),
             None => self.types.iter().all(|any| any.last_reply_of(*node).is_none()),
         };
-        self.nodes.iter().copied().filter(is_unproven).collect()
+        self.nodes.iter().copied().filter(|node| is_unproven(node) || self.may_be_dead(*node)).collect()
     }
 
     /// Returns the number of requests by which the state may differ from that of a run without faults.

@@ -1,6 +1,6 @@
 //! The rule of recovery, on histories that are written as one text for each node.
 //!
-//! A letter is a reply: `s`erved, `r`efused, `n`ot found, `f`ailed, `t`imed out. A bar is the time of the faults.
+//! A letter is a reply: `s`erved, `r`efused, `d`enied, `n`ot found, `f`ailed, `t`imed out. A bar is the time of the faults.
 //! Capitals are probes, which repeat the request that the node has last served.
 
 use super::*;
@@ -30,6 +30,7 @@ fn list_attempts(name: &str, load: Load, nodes: &[&str]) -> Vec<Attempt> {
             let reply = match letter.to_ascii_lowercase() {
                 's' => Reply::Served,
                 'r' => Reply::Refused,
+                'd' => Reply::Denied,
                 'n' => Reply::NotFound,
                 'f' => Reply::Failed,
                 't' => Reply::TimedOut,
@@ -103,7 +104,7 @@ fn what_works_without_faults_must_work_again_whatever_the_error() {
 fn a_node_may_refuse_what_another_one_serves_but_not_fail_it() {
     let control = ["ssSS", "ssSS"];
     assert_eq!(compare(Load::Same, &["ss|S", "ss|R"], &control), None);
-    for run in ["ss|N", "ss|F", "ss|T"] {
+    for run in ["ss|D", "ss|N", "ss|F", "ss|T"] {
         let ending = to_ending(to_answers(Load::Same, &["ss|S", run]));
         let doubts = judge(&ending, &Baseline::of_run(&to_answers(Load::Same, &control)));
         assert_eq!(
@@ -177,6 +178,23 @@ fn a_type_that_stops_without_faults_fails_only_if_another_node_goes_on() {
         assert_eq!(compare(Load::Same, run, run), Some(severity));
     }
     assert_eq!(compare(Load::Same, &["ffF"], &["ffF"]), None);
+}
+
+#[test]
+fn a_node_counts_as_dead_only_when_it_has_failed_several_types() {
+    for (adds, unproven_count) in [("sss", 1), ("sssF", 1), ("sssS", 0)] {
+        let attempts =
+            [list_attempts("pop", Load::Same, &["ssfF"]), list_attempts("add", Load::Unique, &[adds])];
+        let ending = to_ending(Answers::new(attempts.concat(), vec![NodeId(0)], None));
+        let answers = &ending.answers;
+        let add = answers.types.iter().find(|requests| requests.name == "add").unwrap();
+        assert_eq!(answers.list_unproven_nodes(add).len(), unproven_count, "{adds}");
+        assert_eq!(find_worst(&ending, &Baseline::of_run(answers)), Some(Severity::Unknown), "{adds}");
+    }
+
+    let attempts = ["pop", "peek"].map(|name| list_attempts(name, Load::Same, &["ssfF"]));
+    let ending = to_ending(Answers::new(attempts.concat(), vec![NodeId(0)], None));
+    assert_eq!(find_worst(&ending, &Baseline::of_run(&ending.answers)), Some(Severity::Failure));
 }
 
 #[test]
