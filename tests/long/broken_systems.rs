@@ -114,7 +114,7 @@ fn system(behaviour: &str, affected: &str, node_count: u32, load: &str) -> Optio
     let (variable, client) =
         if load.starts_with("http") { ("HTTP = 1", "") } else { ("", "run = './system client'") };
     let file = format!(
-        "name = 'table'\ntime_limit = '3s'\nsettle = '1s'\nlogs.never = ['duplicate key']\n\
+        "name = 'table'\ntime_limit = '3s'\nsettle = '1s'\npatience = '40s'\nlogs.never = ['duplicate key']\n\
          [env]\n{variable}\nBEHAVIOUR = '{behaviour}'\nAFFECTED = '{affected}'\n\
          [roles.store]\nrun = './system store'\nspared = true\n\
          [roles.app]\nrun = './system server'\ncount = {node_count}\nrestart = true\n\

@@ -14,7 +14,7 @@ fn slow_system(behaviour: &str, node_count: u32, load: &str) -> Option<Workspace
     let workspace = system(behaviour, "0 1 2", node_count, load)?;
     let file = workspace
         .read("rumormill.toml")
-        .replace("settle = '1s'\n", "")
+        .replace("settle = '1s'\npatience = '40s'\n", "")
         .replace("[env]", "[env]\nSLOWER = 10");
     workspace.write("rumormill.toml", file);
     Some(workspace)
