@@ -103,11 +103,6 @@ impl HttpError {
         self.cause.is_refusal()
     }
 
-    /// Returns whether the node has not accepted the credentials. A working one would, even as a follower.
-    pub(crate) fn is_denied_login(&self) -> bool {
-        matches!(self.stage, Stage::Login { .. }) && self.status() == Some(401)
-    }
-
     /// Returns the error with other words in place of those that the server has chosen.
     pub(crate) fn map_words(self, map: impl Fn(&str) -> String) -> HttpError {
         let cause = match self.cause {

@@ -30,7 +30,7 @@ impl Headers {
         self.0.push((name.to_owned(), value));
     }
 
-    fn find(&self, name: &str) -> Option<&str> {
+    fn get(&self, name: &str) -> Option<&str> {
         self.0.iter().find(|(other, _)| other.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
     }
 }
@@ -55,7 +55,7 @@ impl Message {
         }
         chosen.0.iter().try_for_each(|(name, value)| validate_header(name, value))?;
 
-        let content_type = chosen.find("content-type").unwrap_or(choose_content_type(&request.body));
+        let content_type = chosen.get("content-type").unwrap_or(choose_content_type(&request.body));
         let body = render(&request.body, request, find_value, Syntax::of_content_type(content_type))?;
         let path = escape_path(&render_path(request, find_value)?);
 
@@ -73,7 +73,7 @@ impl Message {
         for (name, value) in &chosen.0 {
             headers.set(name, value.clone());
         }
-        let mut cookies = Vec::from_iter(chosen.find("cookie").map(str::to_owned));
+        let mut cookies = Vec::from_iter(chosen.get("cookie").map(str::to_owned));
         cookies.extend(session.list_cookies(&path));
         if !cookies.is_empty() {
             headers.set("Cookie", cookies.join("; "));
@@ -83,9 +83,7 @@ impl Message {
         Ok(Message {
             bytes: format!("{} {path} HTTP/1.1\r\n{lines}\r\n{body}", request.method).into_bytes(),
             path,
-            asks_to_close: headers
-                .find("connection")
-                .is_some_and(|value| value.eq_ignore_ascii_case("close")),
+            asks_to_close: headers.get("connection").is_some_and(|value| value.eq_ignore_ascii_case("close")),
         })
     }
 }

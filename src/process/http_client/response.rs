@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::deployment::http::selector::SelectorKind;
 use crate::deployment::http::{Gap, HttpResponse, MAX_BODY_BYTES, SPEAKS_TLS, Selector};
+use crate::deployment::templates::Syntax;
 use crate::process::line::shorten_line;
 
 /// Maximum size of the status line and the headers together, in bytes.
@@ -61,7 +62,7 @@ impl Response {
                 Vec::from_iter(last.map(|cookie| decode_cookie(cookie.value())))
             }
             SelectorKind::Regex(_)
-                if self.find_header("content-type").is_some_and(|kind| kind.contains("html")) =>
+                if self.find_header("content-type").map(Syntax::of_content_type) == Some(Syntax::Xml) =>
             {
                 selector.select(&self.body).into_iter().map(decode_entities).collect()
             }

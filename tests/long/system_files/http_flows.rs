@@ -93,7 +93,9 @@ fn a_key_that_was_deleted_has_no_value() {
         [checks]
         settings.latest_in = "GET /settings/$KEY""#;
     let Some(workspace) = notes(rest) else { return };
-    assert_says(&with_kill(&workspace, "run", "1999ms", ""), 0, &["checks passed settings"]);
+    let output = with_kill(&workspace, "run", "1999ms", "");
+    assert_says(&output, 0, &["checks passed settings"]);
+    assert!(!output.contains("works again"), "{output:?}");
     assert_says(&with_kill(&workspace, "run", "1999ms", "forgets-deletes"), 1, &["was deleted, but is in"]);
 }
 

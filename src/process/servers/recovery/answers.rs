@@ -99,17 +99,18 @@ impl Reply {
             Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => error,
             Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => return Reply::TimedOut,
         };
-        let http_error = HttpError::of(&entry.request.text, error);
-        let status = http_error.as_ref().and_then(HttpError::status);
+        let status = HttpError::of(&entry.request.text, error).and_then(|error| error.status());
         if matches!(status, Some(404 | 410)) {
-            Reply::NotFound
+            // A DELETE of what an earlier one has removed can get no other answer.
+            let request = HttpRequest::from_json(&entry.request.text);
+            let is_delete =
+                request.is_some_and(|request| request.method == "DELETE" && request.then.is_empty());
+            if is_delete { Reply::Served } else { Reply::NotFound }
         } else if matches!(status, Some(401 | 429)) {
             Reply::Denied
         } else if status.is_none() && describes_state(error.code) {
             Reply::Served
-        } else if is_refusal(&entry.request.text, error)
-            && !http_error.is_some_and(|error| error.is_denied_login())
-        {
+        } else if is_refusal(&entry.request.text, error) {
             Reply::Refused
         } else {
             Reply::Failed
