@@ -381,8 +381,10 @@ impl Deployment {
             optional.extend(&nodes[role.count().min as usize..]);
             choices.roles.insert(name.clone(), NodeSet::from_nodes(nodes));
         }
-        let limits = [("settle", self.settle), ("timeout", self.clients.timeout)];
-        choices.limits = limits.into_iter().filter_map(|(key, span)| Some((key.to_owned(), span?))).collect();
+        let settle = self.settle.unwrap_or(DEFAULT_SETTLE);
+        let timeout =
+            self.clients.timeout.unwrap_or(crate::scenario::maelstrom_timeout(self.workload(), Span::ZERO));
+        choices.limits = [("settle".to_owned(), settle), ("timeout".to_owned(), timeout)].into();
         choices.optional = NodeSet::from_nodes(optional);
         choices.checks = self.checks.keys().cloned().collect();
         let to_json = |values: &Vec<Scalar>| values.iter().map(|value| value.0.clone()).collect();

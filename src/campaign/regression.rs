@@ -157,8 +157,19 @@ impl Retest {
         if self.summary.verdict != Verdict::Fail || saved.checks.iter().any(|name| !checks.contains(name)) {
             return None;
         }
-        (self.summary.fingerprint(&self.scenario)? != identity).then_some(identity)
+        let present = self.summary.fingerprint(&self.scenario)?;
+        // Files without limits are older than 0.1.6, and tell wrong outputs apart by another rule.
+        let is_same = present == identity
+            || (saved.limits.is_empty()
+                && without_kind_of_output(&present) == without_kind_of_output(identity));
+        (!is_same).then_some(identity)
     }
+}
+
+/// Returns the identity of a failure without the words that say in which way the output of a check is wrong.
+fn without_kind_of_output(identity: &str) -> &str {
+    let kinds = ["no output", "wrong output", "too much in the output"];
+    kinds.iter().find_map(|kind| identity.strip_suffix(kind)).unwrap_or(identity)
 }
 
 /// Runs a saved failure with its own timing. If it fails, also returns the events for its diagram.

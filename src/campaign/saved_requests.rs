@@ -86,7 +86,8 @@ pub(crate) fn find_unserved_type(
     }
     let listed: IndexSet<String> = list_shapes(saved).into_iter().map(|shape| shape.name).collect();
     // A fix may reject the very request that has crashed a server. But if a fault has hit the only request, that one is still needed.
-    let needs_a_success = saved_types.is_none() || !saved.faults.is_empty();
+    let has_several_requests = saved.operations.as_ref().is_some_and(|operations| operations.len() > 1);
+    let needs_a_success = !saved.faults.is_empty() || (saved_types.is_none() && has_several_requests);
     let find = |served: &IndexSet<String>| {
         let mut needed = saved_types.into_iter().flatten().filter(|name| listed.contains(*name));
         let lost = needed.find(|name| !served.contains(*name));

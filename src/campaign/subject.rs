@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_core::internal::{DiskModel, SavedDisk, SavedProgram};
 
 use super::variables::format_fingerprint;
 use crate::base::hash::stable_hash;
@@ -65,6 +65,10 @@ impl Subject {
         let program = self.program?;
         let mut saved = program.options.clone();
         saved.variables = Some(format_fingerprint(&program.inherited_names));
+        // The system file may lose its strict disk, without which the bug does not show.
+        if self.system_file().is_some_and(|file| file.disk == Some(DiskModel::Strict)) {
+            saved.disk.get_or_insert(SavedDisk::new(DiskModel::Strict));
+        }
         Some(saved)
     }
 

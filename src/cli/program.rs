@@ -27,7 +27,7 @@ pub(super) mod start_errors;
 use disk::DiskArgs;
 pub(super) use disk::read_size;
 use environment::EnvironmentArgs;
-pub(super) use saved_settings::{SavedSettings, list_missing_options};
+pub(super) use saved_settings::{SavedSettings, list_missing_options, without_unknown_values};
 
 /// How a command line names a program. Errors and their advice use the same form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -15,7 +15,9 @@ use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
-use super::program::{ExternalProgramArgs, SavedSettings, format_options, list_missing_options};
+use super::program::{
+    ExternalProgramArgs, SavedSettings, format_options, list_missing_options, without_unknown_values,
+};
 use super::progress::progress_output;
 use super::system_file::{HERE, needs_system_file};
 use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, update_to_system_file};
@@ -426,7 +428,9 @@ impl Regression<'_> {
             let words = options.split(' ').map(|word| word.rsplit('/').next().unwrap_or(word));
             words.map(|word| word.replace('\'', "")).collect::<Vec<_>>()
         };
-        (identify(saved) != identify(given)).then(|| match format_options(saved).as_str() {
+        let as_saved_now = loaded.subject().to_saved_program()?;
+        let is_same = [given, &as_saved_now].into_iter().any(|program| identify(program) == identify(saved));
+        (!is_same).then(|| match format_options(&without_unknown_values(saved, given)).as_str() {
             "" => "it was saved from a run without these options".to_owned(),
             options => format!("it was saved from a run with {options}"),
         })
@@ -451,11 +455,15 @@ fn lacks_simulation(saved: &SavedProgram, given: &SavedProgram) -> bool {
             || (saved.disk.is_some() && model(saved) != model(given)))
 }
 
-/// Says so if a failure of a system file has run without options that its bug may need.
+/// Says so if a failure has run without options that its bug may need.
 fn explain_missing_options(loaded: &LoadedScenario<'_>) -> Option<String> {
     let subject = loaded.subject();
-    let words =
-        list_missing_options(loaded.saved_program.as_ref()?, subject.options()?, subject.system_file()?);
+    let words = list_missing_options(
+        loaded.saved_program.as_ref()?,
+        subject.options()?,
+        subject.system_file(),
+        loaded.saved_system.as_ref(),
+    );
     (!words.is_empty()).then(|| {
         let options = printable(&shell_words(&words));
         format!("it was saved from a run with {options}; add that to the command, with the same value or a new one")

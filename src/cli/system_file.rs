@@ -19,7 +19,7 @@ use crate::campaign::findings::save::{has_key, sanitize_file_name};
 use crate::campaign::known;
 use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
 use crate::registry::Protocols;
-use crate::report::commands::{program_path, set_secret_options};
+use crate::report::commands::{program_path, set_secret_options, to_public_option};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::maelstrom_timeout;
 
@@ -131,20 +131,20 @@ pub(super) fn to_failure(deployment: &Deployment, error: ScenarioError) -> Failu
 }
 
 /// Lets `--env` replace a variable of the file. One of `[vary]` then has only the value that the option gives it.
+///
+/// Scenarios have the values of `[vary]`. So a variable leaves that table if its value may be a secret.
 pub(super) fn apply_variables(deployment: &mut Deployment, options: &[String]) {
     for option in options {
         let (name, value) = option.split_once('=').unzip();
         let name = name.unwrap_or(option);
         deployment.env.shift_remove(name);
-        if let Some(values) = deployment.vary.get_mut(name) {
-            let value = value.map_or_else(|| read_variable(name).unwrap_or_default(), str::to_owned);
-            *values = vec![
-                values
-                    .iter()
-                    .find(|listed| listed.to_string() == value)
-                    .cloned()
-                    .unwrap_or(Scalar(json!(value))),
-            ];
+        let Some(values) = deployment.vary.get_mut(name) else { continue };
+
+        let value = value.map_or_else(|| read_variable(name).unwrap_or_default(), str::to_owned);
+        match values.iter().find(|listed| listed.to_string() == value).cloned() {
+            Some(listed) => *values = vec![listed],
+            None if to_public_option(option) == name => _ = deployment.vary.shift_remove(name),
+            None => *values = vec![Scalar(json!(value))],
         }
     }
 }
@@ -191,7 +191,7 @@ pub(super) fn follow_longer_limits(document: &mut Document, deployment: &Deploym
     for (key, default) in [("settle", DEFAULT_SETTLE), ("timeout", maelstrom_timeout(REQUESTS, Span::ZERO))] {
         let Some(&limit) = limits.get(key) else { continue };
         let own = document.get::<Span>(key).and_then(Result::ok).unwrap_or(default);
-        let is_raised = saved.limits.get(key).is_none_or(|earlier| *earlier < limit);
+        let is_raised = saved.limits.get(key).is_some_and(|earlier| *earlier < limit);
         if is_raised && own < limit {
             *document = with_value(document, key, json!(limit).to_string());
             changes.push(format!("it runs with the `{key}` of {limit} that the system file has now"));
@@ -214,6 +214,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     let saved_names: Vec<String> =
         document.get::<Option<_>>("names").transpose()?.flatten().unwrap_or_default();
     let (mut choices, names) = (deployment.to_choices(), deployment.node_names());
+    let is_replaced = |name: &str| options.iter().any(|option| option.split('=').next() == Some(name));
     require_known(
         "role",
         "system.roles",
@@ -224,19 +225,18 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     require_known(
         "variable",
         "system.settings",
-        saved.settings.keys(),
+        saved.settings.keys().filter(|name| !is_replaced(name)),
         &Vec::from_iter(choices.vary.keys().cloned()),
     )?;
-    for (name, value) in saved.settings {
+    for (name, value) in saved.settings.into_iter().filter(|(name, _)| !is_replaced(name)) {
         let value = deployment.to_listed_value(&name, value);
-        let is_replaced = options.iter().any(|option| option.split('=').next() == Some(&name));
-        if !is_replaced && !choices.vary[&name].contains(&value) {
+        if !choices.vary[&name].contains(&value) {
             let text = format!(
                 "the system file does not list {value} in `vary.{name}`; add it there, or choose with --env {name}=VALUE"
             );
             return Err(ScenarioError::at(format!("system.settings.{name}"), text));
         }
-        choices.settings.extend((!is_replaced).then_some((name, value)));
+        choices.settings.insert(name, value);
     }
     if saved_names.is_empty()
         && document.get::<usize>("nodes").and_then(Result::ok).is_some_and(|count| count != names.len())

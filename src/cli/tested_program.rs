@@ -100,7 +100,7 @@ pub(super) fn update_to_system_file(loaded: &mut LoadedScenario<'_>) -> Vec<Stri
 
 /// Prints a note if the scenario was saved with other disks than this command gives the nodes. Crashes then have other effects.
 fn note_other_disk(loaded: &LoadedScenario<'_>) {
-    if let Some((saved, given)) = loaded.saved_program.as_ref().zip(loaded.subject().options())
+    if let Some((saved, given)) = loaded.saved_program.as_ref().zip(loaded.subject().to_saved_program())
         && let Some(disk) = saved.disk.as_ref().filter(|_| saved.disk != given.disk)
     {
         let options = printable(&shell_words(&disk.to_words()));

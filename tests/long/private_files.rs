@@ -188,7 +188,7 @@ fn with_a_system_file_programs_keep_their_names_and_see_no_other_disk() {
     let script =
         "mkdir shared; echo $(pwd -P) $(cat /proc/$$/comm) $(ls /dev/shm | grep rumormill-disk) > shared/log";
     test_system(&workspace, "", script);
-    assert_eq!(workspace.read("shared/log"), "/simdisk/_6/_5/_4/_3/_2/_1/_project sh\n");
+    assert_eq!(workspace.read("shared/log"), "/simroot/_6/_5/_4/_3/_2/_1/_project sh\n");
 }
 
 #[test]

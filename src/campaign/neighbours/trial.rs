@@ -13,6 +13,9 @@ use crate::scenario::Scenario;
 use crate::sim::{MultiObserver, Observer, TraceEvent};
 use crate::workload::Verdict;
 
+/// Maximum number of runs for each kind of guess about which failed requests have had an effect.
+const MAX_CONTROLS: usize = 8;
+
 /// What a run shows, the least first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Finding {
@@ -74,18 +77,37 @@ impl AnsweredRun {
     }
 }
 
-/// Returns whether a scenario passes without its faults, but fails as in `summary` if it then has only the requests that succeeded there.
+/// Returns whether a scenario passes without its faults, but has the very problem of `summary` if it then lacks
+/// requests that have failed there. A smaller output than all of those runs have is a real loss.
 fn lacks_load(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary, successes: &[usize]) -> bool {
     let listed_count = scenario.operations.as_ref().map_or(0, Vec::len);
-    if summary.problems.len() > 1
-        || !may_depend_on_load(summary)
-        || successes.partition_point(|index| *index < listed_count) == listed_count
-    {
+    let failed = Vec::from_iter((0..listed_count).filter(|index| successes.binary_search(index).is_err()));
+    if summary.problems.len() > 1 || !may_depend_on_load(summary) || failed.is_empty() {
         return false;
     }
-    let find_failure = |scenario: Scenario| protocol.run_without_digest(&scenario).fingerprint(&scenario);
-    find_failure(with_only_requests(scenario, successes)) == summary.fingerprint(scenario)
-        && find_failure(without_faults(scenario)).is_none()
+
+    let run_with = |effective: &[usize]| {
+        let mut kept = [successes, effective].concat();
+        kept.sort_unstable();
+        protocol.run_without_digest(&with_only_requests(scenario, &kept))
+    };
+    let is_same = |control: &Summary| {
+        control.problems.first().map(|problem| &problem.text)
+            == summary.problems.first().map(|problem| &problem.text)
+    };
+    let control = run_with(&[]);
+    if control.fingerprint(scenario) != summary.fingerprint(scenario) {
+        return false;
+    }
+
+    // A request that has failed may have had its effect. With all of them, the run is the one without faults.
+    let first_ones = (1..failed.len()).map(|count| &failed[..count]).take(MAX_CONTROLS);
+    let mut guesses = first_ones.chain(failed.chunks(1).skip(1).take(MAX_CONTROLS));
+    if !is_same(&control) && !guesses.any(|effective| is_same(&run_with(effective))) {
+        return false;
+    }
+    let calm = without_faults(scenario);
+    protocol.run_without_digest(&calm).fingerprint(&calm).is_none()
 }
 
 impl Trial {

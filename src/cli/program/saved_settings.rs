@@ -2,15 +2,16 @@
 //!
 //! A scenario file starts no program. So it supplies only settings of the simulated machine, and no variable, which could name one.
 
-use std::path::{Component, Path};
+use std::path::Path;
 
-use rumormill_core::internal::{SavedDisk, SavedProgram};
+use rumormill_core::internal::{SavedDisk, SavedProgram, SystemChoices};
 
 use super::ExternalProgramArgs;
 use crate::base::text::file_names::to_path;
 use crate::cli::system_file::read_document;
 use crate::cli::tested_program::saved_program;
 use crate::deployment::Deployment;
+use crate::report::commands::to_public_option;
 
 /// The settings of the nodes' machines with which a failure was saved.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,9 +33,11 @@ impl SavedSettings {
     }
 }
 
-/// Returns whether a path names nothing but folders of the project. A file from someone else must not copy others to a node.
+/// Returns whether a folder exists strictly below the working directory, after links are resolved. A file from
+/// someone else must not copy others to a node.
 fn is_below_working_directory(path: &Path) -> bool {
-    path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+    let (Ok(folder), Ok(here)) = (path.canonicalize(), Path::new(".").canonicalize()) else { return false };
+    folder.is_dir() && folder != here && folder.starts_with(here)
 }
 
 impl ExternalProgramArgs {
@@ -57,20 +60,23 @@ impl ExternalProgramArgs {
 }
 
 /// Returns the options of a saved run about which neither the `given` ones nor the system file say anything now, as words of a command line.
+///
+/// Variables have only their names, because an old file may have a secret.
 pub(in crate::cli) fn list_missing_options(
     saved: &SavedProgram,
     given: &SavedProgram,
-    file: &Deployment,
+    file: Option<&Deployment>,
+    choices: Option<&SystemChoices>,
 ) -> Vec<String> {
     let mut words = Vec::new();
     for variable in &saved.env {
-        let name = variable.split('=').next();
-        let is_given = given.env.iter().any(|other| other.split('=').next() == name);
-        let is_in_file = file.env.iter().any(|(name, value)| *variable == format!("{name}={value}"));
-        // The scenario itself has the value of a varied one.
-        let is_varied = name.is_some_and(|name| file.vary.contains_key(name));
-        if !is_given && !is_in_file && !is_varied {
-            words.extend(["--env".to_owned(), variable.clone()]);
+        let name = to_variable_name(variable);
+        let is_given = given.env.iter().any(|other| to_variable_name(other) == name);
+        let value_in_file = file.and_then(|file| file.env.get(name));
+        let is_in_file = value_in_file.is_some_and(|value| *variable == format!("{name}={value}"));
+        let is_in_scenario = choices.is_some_and(|choices| choices.settings.contains_key(name));
+        if !is_given && !is_in_file && !is_in_scenario {
+            words.extend(["--env".to_owned(), name.to_owned()]);
         }
     }
 
@@ -79,4 +85,23 @@ pub(in crate::cli) fn list_missing_options(
         words.extend(folder_of(saved).map(|folder| format!("--disk-from={folder}")));
     }
     words
+}
+
+/// Returns the saved options without the values of variables that may be secrets: all but those that the `given`
+/// options set openly.
+pub(in crate::cli) fn without_unknown_values(saved: &SavedProgram, given: &SavedProgram) -> SavedProgram {
+    let mut saved = saved.clone();
+    for variable in &mut saved.env {
+        let name = to_variable_name(variable);
+        let is_public =
+            given.env.iter().any(|other| to_variable_name(other) == name && to_public_option(other) != name);
+        if !is_public {
+            *variable = name.to_owned();
+        }
+    }
+    saved
+}
+
+fn to_variable_name(option: &str) -> &str {
+    option.split_once('=').map_or(option, |(name, _)| name)
 }

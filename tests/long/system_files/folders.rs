@@ -19,7 +19,7 @@ fn a_run_is_the_same_in_folders_of_any_length_and_depth() {
     let Some(workspace) = system(NOSY) else { return };
     workspace.write("look", LOOK);
     workspace.write("tool", "#!/bin/sh\necho $0");
-    let digests = ["a/b", "a-much-longer-name/of/a/deeper/project/project"].map(|folder| {
+    let digests = ["a/b", "a-much-longer-name/of/a/deeper/project"].map(|folder| {
         let output = workspace.shell(&format!(
             "chmod +x look tool; mkdir -p {folder}/bin {folder}/../.git; cp tool {folder}/bin
              cp look rumormill.toml {folder}; cd {folder}; PATH=$PWD/bin:$PATH $RUMORMILL test --verbose --log-stderr"
@@ -53,6 +53,20 @@ fn the_real_path_and_the_folders_above_the_project_keep_working() {
     workspace.write("top/project/rumormill.toml", file);
     assert_says(&run(&workspace, "test --system top/project"), 0, &[]);
     assert!(real.join("shared").exists() && !real.join("file").exists());
+}
+
+#[test]
+fn computed_relative_paths_lead_to_the_disk_and_the_machine_from_any_depth() {
+    let check = "checks.paths = 'set -ex; for to in $RUMORMILL_DATA $TMPDIR /usr/bin; do \
+                 test $(realpath -s --relative-to=$(pwd -P) $to) -ef $to; done'";
+    let Some(workspace) = system(&format!("roles.db = {{ run = 'sleep 1000', ready = 'true' }}\n{check}"))
+    else {
+        return;
+    };
+    for folder in ["a", "a/b/c/d/e/f", "a/b/c/d/e/f/g/h/i"] {
+        let command = format!("mkdir -p {folder}; cp rumormill.toml {folder}; cd {folder}; $RUMORMILL test");
+        assert_says(&workspace.shell(&command), 0, &[]);
+    }
 }
 
 #[test]

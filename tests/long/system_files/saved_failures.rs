@@ -51,6 +51,13 @@ fn edit(workspace: &Workspace, file: &str, old: &str, new: &str) {
     workspace.write(file, workspace.read(file).replace(old, new));
 }
 
+/// Removes the keys that files of 0.1.5 lack.
+fn make_older(workspace: &Workspace, file: &str) {
+    let mut scenario: Value = serde_json::from_str(&workspace.read(file)).unwrap();
+    scenario["system"].as_object_mut().unwrap().retain(|key, _| key != "limits" && key != "served");
+    workspace.write(file, scenario.to_string());
+}
+
 #[test]
 fn a_failure_keeps_its_disk_in_every_command() {
     let script = "cd $RUMORMILL_DATA; while read -r _; do echo >order; sync order; echo {}; done";
@@ -67,6 +74,110 @@ fn a_failure_keeps_its_disk_in_every_command() {
 }
 
 #[test]
+fn a_failure_keeps_the_strict_disk_of_its_system_file() {
+    let Some(workspace) = with_client(SELLER, "[checks]\nnever = 'false'") else { return };
+    write_scenario(&workspace, &["buy"], json!([]));
+    edit(&workspace, "rumormill.toml", "[roles.disk]", "disk = 'strict'\n[roles.disk]");
+    run(&workspace, "shrink large.json --budget 0runs --out small.json");
+    assert!(!run(&workspace, "regress small.json").contains("saved from a run"));
+
+    edit(&workspace, "rumormill.toml", "disk = 'strict'", "");
+    assert_says(&run(&workspace, "regress small.json"), 1, &["--disk=strict"]);
+}
+
+#[test]
+fn a_failure_copies_no_folder_from_outside_the_project() {
+    let check = "[checks]\nempty = { run = 'test ! -e $RUMORMILL_DATA/key', on = 'disk' }";
+    let Some(workspace) = with_client(SELLER, check) else { return };
+    write_scenario(&workspace, &["buy"], json!([]));
+    workspace.shell("mkdir seed; touch seed/key");
+    run(&workspace, "shrink large.json --budget 0runs --out small.json --disk-from seed");
+    assert_says(&run(&workspace, "regress small.json"), 1, &[]);
+
+    let outside = Workspace::with("key", "");
+    for change in ["rm -r seed".to_owned(), format!("ln -s {} seed", outside.path("").display())] {
+        workspace.shell(&change);
+        assert_says(&run(&workspace, "regress small.json --neighbours 0"), 2, &["--disk-from=seed"]);
+    }
+}
+
+#[test]
+fn a_varied_value_that_is_passed_on_is_not_saved() {
+    let rest = "[vary]\nTOKEN = ['', 'dev']\n[checks]\nshort = 'test ${#TOKEN} -lt 4'";
+    let Some(workspace) = with_client(SELLER, rest) else { return };
+    write_scenario(&workspace, &["buy"], json!([]));
+    let with_token =
+        |command: &str| workspace.shell(&format!("TOKEN=s3cret $RUMORMILL {command} --env TOKEN"));
+    assert_says(&with_token("shrink large.json --budget 0runs --out small.json"), 0, &[]);
+    assert!(!workspace.read("small.json").contains("s3cret"));
+
+    assert_says(&with_token("regress small.json"), 1, &[]);
+    assert_says(&run(&workspace, "regress small.json --neighbours 0"), 2, &["--env TOKEN"]);
+}
+
+#[test]
+fn a_failure_of_a_single_program_needs_its_variable_too() {
+    let Some(workspace) = system("") else { return };
+    let script = r#"while read -r line; do
+        case $BUG$line in 1*echo*) exit 1;; esac
+        echo "$line" | sed -E 's/"src"/"to"/; s/"dest"/"src"/; s/"to"/"dest"/
+                               s/"msg_id"/"in_reply_to"/; s/("type": *"[a-z]*)/\1_ok/'
+    done"#;
+    workspace.write("node.sh", script);
+    let program = "--virtual --bin sh -- node.sh";
+    let failure =
+        run(&workspace, &format!("test -w echo --node-count 1 --time-limit 1 --env BUG=1 {program}"));
+    let output = run(&workspace, &format!("regress {} --neighbours 0 {program}", failure.row("saved")));
+    assert_says(&output, 2, &["--env BUG;"]);
+}
+
+#[test]
+fn an_older_file_has_the_same_failure_of_an_output() {
+    let Some(workspace) = with_client(&SELLER.replace("test $sold -lt 3 &&", ""), THREE_SOLD) else { return };
+    write_scenario(&workspace, &["buy"; 4], json!([]));
+    run(&workspace, "shrink large.json --budget 0runs --out small.json");
+    assert!(workspace.read("small.json").contains("too much in the output"));
+    edit(&workspace, "small.json", "too much in the output", "wrong output");
+    make_older(&workspace, "small.json");
+
+    let output = run(&workspace, "regress small.json");
+    assert!(output.code == 1 && !output.contains("another failure"), "{output:?}");
+}
+
+#[test]
+fn an_older_file_passes_if_the_fix_rejects_its_only_request() {
+    let Some(workspace) = with_client("read -r _; echo twice >&2", "[logs]\nnever = ['twice']") else {
+        return;
+    };
+    write_scenario(&workspace, &["poison"], json!([]));
+    edit(&workspace, "large.json", r#""final_requests":[]"#, r#""final_requests":[{"type":"buy"}]"#);
+    run(&workspace, "shrink large.json --budget 0runs --out small.json");
+    make_older(&workspace, "small.json");
+
+    let fixed = r#"while read -r request; do case $request in
+        *poison*) echo '{"type": "error", "code": 12}';;
+        *) echo {};;
+    esac; done"#;
+    workspace.write("client.sh", fixed);
+    assert_says(&run(&workspace, "regress small.json --neighbours 1"), 0, &[]);
+}
+
+#[test]
+fn a_loss_is_a_bug_even_if_its_fault_also_fails_a_request() {
+    let Some(workspace) = with_client(SELLER, THREE_SOLD) else { return };
+    let kill = json!([{"at": "300ms", "for": "1500ms", "fault": {"kill": ["disk"]}}]);
+    write_scenario(&workspace, &["buy"; 3], kill);
+    edit(&workspace, "rumormill.toml", "count = 1", "count = 1\ntimeout = '100ms'");
+    edit(
+        &workspace,
+        "rumormill.toml",
+        "[roles.disk]",
+        "[roles.disk]\nrun = ': >$RUMORMILL_DATA/sold; sleep 1000'\nready = 'true'",
+    );
+    assert_says(&run(&workspace, "regress large.json --neighbours 0"), 1, &["should have `3`"]);
+}
+
+#[test]
 fn a_failure_does_not_pass_without_the_variable_that_it_was_saved_with() {
     let check = "[checks]\nsafe = 'test \"$MODE\" != fast'";
     let Some(workspace) = with_client(SELLER, check) else { return };
@@ -78,7 +189,9 @@ fn a_failure_does_not_pass_without_the_variable_that_it_was_saved_with() {
     );
 
     let regress = |options: &str| run(&workspace, &format!("regress small.json --neighbours 0 {options}"));
-    assert_says(&regress(""), 2, &["saved from a run with --env MODE=fast"]);
+    let without = regress("");
+    assert_says(&without, 2, &["saved from a run with --env MODE;"]);
+    assert!(!without.contains("fast"), "the value may be a secret: {without:?}");
     assert_says(&regress("--env MODE=fast"), 1, &[]);
     assert_says(&regress("--env MODE=safe"), 0, &[]);
 }
@@ -100,6 +213,13 @@ fn a_failure_follows_a_timeout_and_a_settle_that_the_system_file_has_raised() {
     edit(&workspace, "rumormill.toml", "timeout = '2s'", "timeout = '3s'");
     assert_eq!(limits(""), ["20s", "3s"]);
     assert_eq!(limits("--set 'settle=\"2s\"'"), ["2s", "3s"]);
+
+    edit(&workspace, "rumormill.toml", "settle = '20s'", "");
+    edit(&workspace, "rumormill.toml", "'false'", "'true'");
+    let notes = || run(&workspace, &format!("run {}", failure.row("saved"))).stderr;
+    assert!(notes().contains("`settle` of 10s"), "the default counts, too");
+    make_older(&workspace, failure.row("saved"));
+    assert!(!notes().contains("has now"));
 }
 
 #[test]

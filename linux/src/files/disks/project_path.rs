@@ -6,13 +6,9 @@
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use super::paths::MOUNT_POINT;
-
-/// The names on the fixed path below the mount point, by their distance from the working directory. They hide real entries, so they are unusual.
-const NAMES: [&str; 7] = ["_project", "_1", "_2", "_3", "_4", "_5", "_6"];
-
-/// The distance of the outermost folder on the fixed path.
-pub(super) const OUTERMOST: usize = NAMES.len() - 1;
+/// The names on the fixed path, by their distance from the working directory. They hide real entries, so they
+/// are unusual. The path lies outside the disk, so a relative path that is computed from it climbs to the root.
+const NAMES: [&str; 8] = ["_project", "_1", "_2", "_3", "_4", "_5", "_6", "simroot"];
 
 /// The working directory of a node's programs.
 #[derive(Clone, Debug)]
@@ -38,6 +34,12 @@ impl ProjectPath {
         &self.real
     }
 
+    /// Returns whether programs see the fixed path. From a deeper project, as many `..` as that path has names
+    /// would not reach the root. If the working directory is the root, all of the machine would move.
+    pub(super) fn is_fixed(&self) -> bool {
+        (1..=NAMES.len()).contains(&self.real.iter().skip(1).count())
+    }
+
     /// Returns the real folder this far above the working directory. As with `..`, the root is its own parent.
     pub(super) fn real_ancestor(&self, distance: usize) -> &Path {
         self.real.ancestors().nth(distance).unwrap_or(Path::new("/"))
@@ -45,11 +47,12 @@ impl ProjectPath {
 
     /// Returns the fixed form of a path of the machine, or `None` if it lies outside the project.
     pub(super) fn to_fixed(&self, path: &Path) -> Option<PathBuf> {
-        // If the working directory is the root, all of the machine would move.
-        self.real.parent()?;
+        if !self.is_fixed() {
+            return None;
+        }
         let (distance, rest) = (0..=self.top)
             .find_map(|distance| Some((distance, path.strip_prefix(self.real_ancestor(distance)).ok()?)))?;
-        let mut fixed = PathBuf::from(MOUNT_POINT);
+        let mut fixed = PathBuf::from("/");
         fixed.extend(NAMES[distance..].iter().rev());
         fixed.extend(rest);
         Some(fixed)

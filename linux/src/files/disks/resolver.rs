@@ -16,7 +16,7 @@ use nix::libc::{EIO, ELOOP, ENOENT, ENOTDIR};
 
 use super::disk::{Disk, Inode};
 use super::paths::{HOST, MOUNT_POINT, SHARED_MEMORY, SHARED_MEMORY_PATH, TEMPORARY};
-use super::project_path::{OUTERMOST, find_distance};
+use super::project_path::find_distance;
 use crate::PrivatePaths;
 use crate::machine::ids::Ids;
 use crate::machine::proc_files::to_real_path;
@@ -209,14 +209,10 @@ impl Walk<'_> {
     fn find_on_fixed_path(&self, name: &OsStr) -> Option<usize> {
         let distance = find_distance(name)?;
         let here = &self.place.real;
-        let is_in_parent = if distance == OUTERMOST {
-            here == self.disk.root()
-        } else {
-            let parent = self.disk.project.real_ancestor(distance + 1);
-            here == parent
-                || here.strip_prefix(&self.host).is_ok_and(|rest| Path::new("/").join(rest) == parent)
-        };
-        is_in_parent.then_some(distance)
+        let parent = self.disk.project.real_ancestor(distance + 1);
+        let is_in_parent = here == parent
+            || here.strip_prefix(&self.host).is_ok_and(|rest| Path::new("/").join(rest) == parent);
+        (is_in_parent && self.disk.project.is_fixed()).then_some(distance)
     }
 
     /// Continues in the private form of the folder that lies this far above the working directory.

@@ -224,18 +224,18 @@ impl Listing {
     }
 }
 
-/// Returns whether an output has more lines than expected, or else whether the first number that differs is higher.
+/// Returns whether an output has more lines than expected, or else whether the first word that differs is a
+/// higher number. Digits within a word, as in a checksum, are not a number.
 fn is_excess(lines: &[&str], expected: &[&str]) -> bool {
-    let list_numbers = |lines: &[&str]| -> Vec<f64> {
-        let words =
-            lines.iter().flat_map(|line| line.split(|c: char| !c.is_ascii_digit() && !"-.".contains(c)));
-        words.filter_map(|word| word.parse().ok()).collect()
-    };
-    if lines.len() == expected.len() {
-        list_numbers(lines) > list_numbers(expected)
-    } else {
-        lines.len() > expected.len()
+    if lines.len() != expected.len() {
+        return lines.len() > expected.len();
     }
+
+    let is_separator = |c: char| !c.is_alphanumeric() && !"-.".contains(c);
+    let words = lines.iter().flat_map(|line| line.split(is_separator));
+    let expected_words = expected.iter().flat_map(|line| line.split(is_separator));
+    let Some((word, expected_word)) = words.zip(expected_words).find(|(a, b)| a != b) else { return false };
+    matches!((word.parse::<f64>(), expected_word.parse::<f64>()), (Ok(a), Ok(b)) if a > b)
 }
 
 fn list_lines(text: &str) -> Vec<&str> {
