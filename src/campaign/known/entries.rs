@@ -97,5 +97,5 @@ pub(crate) fn format_entry(cause: &Cause, faults: &BTreeSet<FaultGroup>) -> Stri
     if let Some(words) = &cause.words {
         entry += &format!("text = {}\n", json!(regex_lite::escape(words)));
     }
-    entry + "because = \"TODO: say why\"\n"
+    entry + "because = \"Say why you accept it.\"\n"
 }
