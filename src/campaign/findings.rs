@@ -10,7 +10,7 @@ use std::sync::Arc;
 use rumormill_core::internal::{FaultEffect, fault_effects};
 
 use super::hunt_result::Finding;
-use super::known::{Sorter, format_entry};
+use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
 use super::progress::ProgressOutput;
 use super::reach::FaultGroup;
@@ -112,7 +112,7 @@ impl FailedRun {
             rerun,
             file: None,
             continue_command: None,
-            accept: self.scenario.system.is_some().then(|| format_entry(&self.cause, &self.faults)),
+            accept: self.scenario.system.as_ref().and(format_entry(&self.cause, &self.faults)),
         }
     }
 }
@@ -254,18 +254,16 @@ impl Examiner<'_> {
 
     fn shrink(&self, run: &FailedRun, file: &Path, examined: &mut Examined) -> Result<Finding, Failure> {
         let path = file.with_extension("small.json");
+        let subject = hide_known_failures(self.sorter);
         let mut failing = match &run.observed {
-            Some(observed) => FailingRun::after_run(self.sorter.subject, observed, self.progress),
-            None => FailingRun::new(self.sorter.subject, &run.scenario, self.progress),
+            Some(observed) => FailingRun::after_run(subject, observed, self.progress),
+            None => FailingRun::new(subject, &run.scenario, self.progress),
         };
         let shrunk = shrink::search(self.built_in, &mut failing, &path, self.limits, self.interrupt)?;
         shrunk.write_result?;
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
-        if self.sorter.may_accept(summary) {
-            _ = std::fs::remove_file(&path);
-            return Err(Failure::internal("its smaller runs have a known failure instead"));
-        }
+        let cause = Cause::of_failure(scenario, summary);
         let mut faults = BTreeSet::new();
         for (fault, effect) in scenario.faults.iter().zip(fault_effects(summary, scenario)) {
             // A search that was stopped may have left faults that do nothing.
@@ -277,8 +275,8 @@ impl Examiner<'_> {
             .drawables
             .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
         Ok(Finding {
-            message: Cause::of_failure(scenario, summary).message,
-            accept: scenario.system.is_some().then(|| format_entry(&run.cause, &faults)),
+            accept: scenario.system.as_ref().and(format_entry(&cause, &faults)),
+            message: cause.message,
             faults,
             needs: shrunk.needs,
             is_minimal: shrunk.continue_command.is_none(),

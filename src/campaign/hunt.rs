@@ -114,8 +114,12 @@ impl Hunt<'_> {
     /// Calibrates, runs the seeds, and examines their failures.
     fn search(&self, journal: &Mutex<Journal<'_>>) -> Result<EndedHunt, Failure> {
         let started_at = now();
-        let count_trial = |run| {
+        let count_trial = |run: MeasuredRun| {
             let mut journal = lock(journal);
+            // All shards make the same trials, which `merge` would count once for each.
+            if run.is_accepted_trial() && journal.result.shards.iter().any(|[number, _]| *number > 1) {
+                return;
+            }
             journal.save(&run);
             journal.count(run);
         };

@@ -269,7 +269,9 @@ impl HuntResult {
             Some(Obstacle::EndlessComputation)
         } else if of_runs == Verdict::Unknown {
             Some(Obstacle::UnknownVerdicts)
-        } else if self.tally.known.unjudged_runs > 0 && self.judged_fault_runs == 0 {
+        } else if (self.tally.known.unjudged_runs > 0 && self.judged_fault_runs == 0)
+            || self.tally.known.has_judged_too_little()
+        {
             Some(Obstacle::OnlyKnownFailures)
         } else if self.judged_stress_runs == self.tally.runs {
             Some(Obstacle::OnlyStressRuns)

@@ -3,18 +3,23 @@
 //! Whether a failure needs the faults of an entry is decided by a run without them. The failures of that
 //! run are sorted in the same way, so it also finds what the known failure has hidden.
 
-use rumormill_core::internal::{FaultCoverage, ProblemKind, fault_coverage, synopsis};
+use rumormill_core::internal::{
+    FaultCoverage, ProblemKind, WarningKind, add_warnings, fault_coverage, synopsis,
+};
 
 use super::findings::save::with_identity;
 use super::findings::shrink::ScenarioRun;
 use super::needs::{Control, CrashSubstitute};
 use super::plan::kinds;
+use super::reach::FaultGroup;
 use super::settings::Settings;
 use super::subject::Subject;
 use super::tally::{Cause, KnownRun, KnownTally, RunOutcome};
 use crate::base::text::printable;
-use crate::deployment::KnownFailure;
-use crate::report::failures::{is_failure, split_failures, with_first_problem};
+use crate::deployment::{KnownFailure, REQUESTS};
+use crate::report::failures::{
+    has_judged, is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
+};
 use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::run::{Summary, explicit};
 use crate::scenario::Scenario;
@@ -25,7 +30,11 @@ mod entries;
 mod excusing_protocol;
 
 pub(crate) use entries::{check_names, format_entry};
-pub(crate) use excusing_protocol::excuse_known_failures;
+pub(crate) use excusing_protocol::{excuse_known_failures, hide_known_failures};
+
+/// The reason why a run has no verdict if its control did not get far enough.
+const UNTESTED_NEEDS: &str =
+    "a failure may be known, but the run without the faults in `needs` ended before it could show that";
 
 /// The entries of a subject's system file, and what their controls need.
 #[derive(Clone, Copy)]
@@ -43,6 +52,8 @@ pub(crate) struct SortedRun {
     pub(crate) known: KnownTally,
     /// Whether an entry has had a say, so that `first` may differ from the run.
     pub(crate) is_changed: bool,
+    /// The kinds of the warnings that only advise on known failures.
+    pub(crate) needless_warnings: Vec<WarningKind>,
 }
 
 /// The state of sorting one run.
@@ -51,6 +62,9 @@ struct Sorting {
     /// The run, and then its controls.
     runs: Vec<ScenarioRun>,
     known: KnownTally,
+    needless_warnings: Vec<WarningKind>,
+    /// Whether a control has lacked a problem only because it ended too early.
+    has_untested_needs: bool,
 }
 
 impl Sorter {
@@ -101,7 +115,14 @@ impl Sorter {
         let ScenarioRun { scenario, summary } = &run;
         if summary.problems.iter().any(|problem| !self.list_entries(summary, problem).is_empty()) {
             let runs = vec![ScenarioRun { scenario: to_explicit(scenario), summary: run.summary }];
-            return Sorting { sorter: self, runs, known: self.to_empty_tally() }.finish();
+            let sorting = Sorting {
+                sorter: self,
+                runs,
+                known: self.to_empty_tally(),
+                needless_warnings: Vec::new(),
+                has_untested_needs: false,
+            };
+            return sorting.finish();
         }
 
         let mut further =
@@ -118,6 +139,10 @@ impl Sorting {
             remainders.push(self.remove_known(remainders.len()));
         }
 
+        for run in &mut remainders {
+            remove_warnings(&mut run.summary, &self.needless_warnings);
+        }
+
         let mut failures: Vec<ScenarioRun> = Vec::new();
         for failure in remainders.iter().flat_map(|run| list_failures(&run.scenario, &run.summary)) {
             let identity = |run: &ScenarioRun| run.summary.fingerprint(&run.scenario);
@@ -126,22 +151,45 @@ impl Sorting {
             }
         }
 
-        let mut known = self.known;
-        known.runs = u64::from(known.entries.iter().any(|entry| entry.runs > 0));
-        let has_faults =
-            |run: &ScenarioRun| fault_coverage(&run.summary, &run.scenario) == FaultCoverage::SomeTookEffect;
-        let is_judged = has_run_checks(&self.runs[0])
-            || self.runs[1..].iter().any(|control| has_run_checks(control) && has_faults(control));
-        known.unjudged_runs = if is_judged { 0 } else { known.runs };
+        self.known.runs = u64::from(self.known.entries.iter().any(|entry| entry.runs > 0));
+        if self.known.runs > 0 {
+            self.count_unjudged();
+        }
 
-        let first = if failures.is_empty() {
+        let mut first = if failures.is_empty() {
             // A control without a verdict has not shown that the failure needs its faults.
             let doubtful = remainders.iter().position(|run| run.summary.verdict == Verdict::Unknown);
             remainders.swap_remove(doubtful.unwrap_or(0))
         } else {
             failures.remove(0)
         };
-        SortedRun { first, further: failures, known, is_changed: true }
+        if self.has_untested_needs {
+            withdraw_pass(&mut first.summary, UNTESTED_NEEDS);
+        }
+        SortedRun {
+            first,
+            further: failures,
+            known: self.known,
+            is_changed: true,
+            needless_warnings: self.needless_warnings,
+        }
+    }
+
+    /// Records what the known failures have kept from being judged, in the run and in its controls.
+    fn count_unjudged(&mut self) {
+        let has_faults =
+            |run: &ScenarioRun| fault_coverage(&run.summary, &run.scenario) == FaultCoverage::SomeTookEffect;
+        let list_faults = |run: &ScenarioRun| FaultGroup::list_effective(&run.scenario, &run.summary);
+        let has_any_pass = self.runs.iter().any(has_passed_anything);
+
+        self.known.unjudged_runs = 1;
+        self.known.unjudged_faults = list_faults(&self.runs[0]);
+        for (index, run) in self.runs.iter().enumerate() {
+            if has_any_pass && has_skipped_nothing(run) && (index == 0 || has_faults(run)) {
+                self.known.unjudged_runs = 0;
+                self.known.unjudged_faults = &self.known.unjudged_faults - &list_faults(run);
+            }
+        }
     }
 
     /// Returns one of the runs without the problems that are known, or that a control has, too.
@@ -191,8 +239,12 @@ impl Sorting {
         }
         match control {
             Control::WithKills(_) => true,
-            Control::Without(_) => {
-                self.count(index, run, position);
+            Control::Without(faults) => {
+                if has_judged(self.run_control(&faults), &problem.kind) {
+                    self.count(index, run, position);
+                } else {
+                    self.has_untested_needs = true;
+                }
                 false
             }
         }
@@ -217,6 +269,7 @@ impl Sorting {
     }
 
     fn count(&mut self, entry_index: usize, run: &ScenarioRun, position: usize) {
+        self.needless_warnings.push(to_settle_warning(&run.summary.problems[position]));
         let entry = &mut self.known.entries[entry_index];
         entry.runs = 1;
         entry.first.get_or_insert_with(|| KnownRun {
@@ -229,7 +282,13 @@ impl Sorting {
 impl SortedRun {
     /// Returns a run that has one failure at most, and no known one.
     pub(crate) fn unchanged(run: ScenarioRun) -> SortedRun {
-        SortedRun { first: run, further: Vec::new(), known: KnownTally::default(), is_changed: false }
+        SortedRun {
+            first: run,
+            further: Vec::new(),
+            known: KnownTally::default(),
+            is_changed: false,
+            needless_warnings: Vec::new(),
+        }
     }
 
     /// Removes the known problems from another run of the first failure's scenario.
@@ -237,21 +296,22 @@ impl SortedRun {
         let is_new = |problem: &Problem| self.first.summary.problems.contains(problem);
         if self.is_changed && summary.problems.iter().any(is_new) {
             summary.problems.retain(is_new);
+            remove_warnings(summary, &self.needless_warnings);
         }
     }
 
-    /// Takes the verdict from a run that would pass, although a known failure has ended it before the checks.
+    /// Takes the verdict from a run that would pass, although known failures have kept it from being judged.
     pub(crate) fn require_checks(&mut self) {
-        let summary = &mut self.first.summary;
-        if summary.verdict == Verdict::Pass && self.known.unjudged_runs > 0 {
-            summary.verdict = Verdict::Unknown;
-            summary.problems.push(Problem::new(ProblemKind::Undecided, NOTHING_TO_JUDGE));
+        if self.known.unjudged_runs > 0 {
+            withdraw_pass(&mut self.first.summary, NOTHING_TO_JUDGE);
         }
     }
 
-    /// Returns the new failures.
+    /// Returns the new failures. A missed bound is one, too.
     pub(crate) fn failures(&self) -> impl Iterator<Item = &ScenarioRun> {
-        std::iter::once(&self.first).chain(&self.further).filter(|run| run.summary.verdict == Verdict::Fail)
+        let has_failed =
+            |run: &&ScenarioRun| RunOutcome::new(&run.scenario, &run.summary).verdict == Verdict::Fail;
+        std::iter::once(&self.first).chain(&self.further).filter(has_failed)
     }
 
     /// Returns the outcome of the run, in which only new failures count.
@@ -271,12 +331,38 @@ fn list_failures(scenario: &Scenario, summary: &Summary) -> Vec<ScenarioRun> {
     split_failures(scenario, summary).into_iter().map(to_run).collect()
 }
 
-/// Returns whether a run has reached its end, and each check has passed or failed.
-fn has_run_checks(ScenarioRun { scenario, summary }: &ScenarioRun) -> bool {
-    let has_result = |name: &String| {
-        let kind = ProblemKind::Check.with_detail(&printable(name));
-        summary.programs.passed_checks.contains(&name.as_str())
-            || summary.problems.iter().any(|problem| problem.kind == kind)
-    };
-    !summary.stopped_at_failure() && scenario.system.iter().flat_map(|system| &system.checks).all(has_result)
+fn withdraw_pass(summary: &mut Summary, reason: &str) {
+    if summary.verdict == Verdict::Pass {
+        summary.verdict = Verdict::Unknown;
+        summary.problems.push(Problem::new(ProblemKind::Undecided, reason));
+    }
+}
+
+fn remove_warnings(summary: &mut Summary, kinds: &[WarningKind]) {
+    summary.warnings.retain(|text| summary.warning_kinds.get(text).is_none_or(|kind| !kinds.contains(kind)));
+    // This derives the topics again.
+    add_warnings(summary, []);
+}
+
+/// Returns whether a run has reached its end, each check has passed or failed, and a built-in workload has
+/// tested the recovery, which it does only if its judge has no complaint.
+fn has_skipped_nothing(run: &ScenarioRun) -> bool {
+    let ScenarioRun { scenario, summary } = run;
+    let has_result = |name: &String| has_judged(summary, &ProblemKind::Check.with_detail(&printable(name)));
+    !summary.stopped_at_failure()
+        && (scenario.workload.name == REQUESTS || has_passed_workload(run))
+        && scenario.system.iter().flat_map(|system| &system.checks).all(has_result)
+}
+
+/// Returns whether a run has passed as a whole, or else a check or its built-in workload.
+fn has_passed_anything(run: &ScenarioRun) -> bool {
+    run.summary.verdict == Verdict::Pass
+        || !run.summary.programs.passed_checks.is_empty()
+        || has_passed_workload(run)
+}
+
+fn has_passed_workload(ScenarioRun { scenario, summary }: &ScenarioRun) -> bool {
+    scenario.workload.name != REQUESTS
+        && summary.verdict != Verdict::Unknown
+        && summary.problems.iter().all(is_of_check)
 }

@@ -138,7 +138,7 @@ impl FaultGroup {
     }
 
     /// Like [`of`](FaultGroup::of), but tells long outages from short ones.
-    fn with_length(fault: &Fault) -> FaultGroup {
+    pub(crate) fn with_length(fault: &Fault) -> FaultGroup {
         match FaultGroup::of(&fault.fault) {
             FaultGroup::Cut | FaultGroup::Kill | FaultGroup::Pause if fault.lasts >= Some(LONG_OUTAGE) => {
                 FaultGroup::LongOutage

@@ -102,6 +102,9 @@ impl Tally {
         }
 
         self.known.merge(&outcome.known);
+        if !self.known.entries.is_empty() && outcome.verdict != Verdict::Unknown {
+            self.known.judged_faults.extend(outcome.fault_groups.difference(&outcome.known.unjudged_faults));
+        }
         self.warned += u64::from(!outcome.warnings.is_empty());
         for warning in &outcome.warnings {
             let kind = format!("{}-{:016x}", warning.kind.topic as u8, hash_of(&warning.kind));
@@ -158,9 +161,9 @@ impl Tally {
         VerdictCount { runs: self.runs, failures: self.failed_runs, unknown: self.unknown }
     }
 
-    /// Returns whether a known failure has ended each run before its checks.
-    pub(crate) fn has_only_unjudged_runs(&self) -> bool {
-        self.runs > 0 && self.known.unjudged_runs == self.runs
+    /// Returns whether known failures have left too little judged for a pass.
+    pub(crate) fn has_judged_too_little(&self) -> bool {
+        (self.runs > 0 && self.known.unjudged_runs == self.runs) || self.known.has_judged_too_little()
     }
 
     /// Returns whether the runs ask for faults, but none took effect in any of them.
@@ -185,6 +188,7 @@ mod tests {
             known: KnownTally::default(),
             warnings: Vec::new(),
             fault_kinds: IndexMap::default(),
+            fault_groups: Default::default(),
             coverage: FaultCoverage::SomeTookEffect,
         }
     }

@@ -3,12 +3,17 @@
 //! Reports and the shrinker are about the first problem of a summary. So a failure is represented by the
 //! summary of its run, with its own problem first.
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_core::internal::{ProblemKind, WarningKind};
 
+use super::error_lines::exit_cause;
+use crate::base::text::printable;
 use crate::deployment::REQUESTS;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::workload::{Problem, Verdict};
+
+/// The start of the heading of what a check said before its final answer.
+pub(crate) const FIRST_ANSWER_HEADING: &str = "At first the check";
 
 /// Returns the position of the first problem of each different failure, in their order.
 ///
@@ -81,6 +86,26 @@ pub(crate) fn is_failure(summary: &Summary, problem: &Problem) -> bool {
         && summary.programs.inconclusive_kinds.iter().all(|kind| *kind != problem.kind)
 }
 
-fn is_of_check(problem: &Problem) -> bool {
+/// Returns whether a run has looked for problems of this kind, so that their absence means something.
+pub(crate) fn has_judged(summary: &Summary, kind: &str) -> bool {
+    if ProblemKind::from_kind(kind) != Some(ProblemKind::Check) {
+        return !summary.stopped_at_failure();
+    }
+    let is_this_check = |name: &&str| ProblemKind::Check.with_detail(&printable(name)) == kind;
+    summary.programs.passed_checks.iter().any(is_this_check)
+        || summary.problems.iter().any(|problem| problem.kind == kind)
+}
+
+/// Returns the error in the first log that a report quotes with a problem, or else its last message.
+pub(crate) fn find_logged_error(summary: &Summary, problem: &Problem) -> Option<String> {
+    exit_cause(&summary.programs.quotes_of(problem).first()?.lines)
+}
+
+/// Returns the kind of the warning that more time might have cured this problem of a check.
+pub(crate) fn to_settle_warning(problem: &Problem) -> WarningKind {
+    WarningKind::of(&("same answer", &*problem.kind))
+}
+
+pub(crate) fn is_of_check(problem: &Problem) -> bool {
     ProblemKind::of(problem) == Some(ProblemKind::Check)
 }

@@ -150,6 +150,83 @@ fn known_failures_that_leave_nothing_to_judge_do_not_pass() {
 }
 
 #[test]
+fn a_hunt_has_a_finding_for_a_missed_bound() {
+    let output = run(
+        &Workspace::new(),
+        "hunt -w broadcast --nemesis crash --nemesis-interval 2 --availability total --seeds 0..4 --budget 0s --json",
+    );
+    assert_eq!(output.code, 1, "{output:?}");
+    assert_eq!(output.json()["failures"][0]["identity"], "bound: availability");
+}
+
+#[test]
+fn a_run_without_the_faults_of_an_entry_proves_nothing_if_it_ends_before_the_check() {
+    let exit = "[[known]]\nfailure = 'server exited'\nbecause = 'x'";
+    let Some(workspace) = service("") else { return };
+    // The server exits unless it is restarted in time.
+    let command = "test -e $RUMORMILL_DATA/jobs && exec ./server; ./server & sleep 2.3; exit 1";
+    let entry = UNSYNCED.replace("'jobs'", "'health'");
+    workspace.write("rumormill.toml", format!("{}{entry}{exit}", FILE.replace("exec ./server", command)));
+    let output = test_crash(&workspace, "sick", "");
+    assert_says(&output, 2, &["ended before it could show that"]);
+}
+
+#[test]
+fn a_known_failure_does_not_pass_if_no_check_has_ever_passed() {
+    let entry = |name| format!("[[known]]\nfailure = '{name}'\nbecause = 'x'\n");
+    let Some(workspace) = service(&(entry("jobs") + &entry("health"))) else { return };
+    let output = test_crash(&workspace, "drops,never-well", "--shrink");
+    assert_says(&output, 2, &["nothing to judge"]);
+    assert!(!workspace.path("failures").exists(), "{output:?}");
+}
+
+#[test]
+fn a_kind_of_fault_after_which_no_run_was_judged_must_be_named_by_an_entry() {
+    let entry = |needs| format!("[[known]]\nfailure = 'server exited'\n{needs}\nbecause = 'x'");
+    let Some(workspace) = service("") else { return };
+    for (needs, code) in [("", 2), ("needs = ['kill']", 0)] {
+        set_entries(&workspace, &entry(needs));
+        let output = run(
+            &workspace,
+            &format!("hunt {SHORT} --seeds 0..8 --budget 0s --env BUGS=stale-lock --nemesis kill,pause"),
+        );
+        assert_says(&output, code, &["no run was judged in full after kills"]);
+    }
+}
+
+#[test]
+fn a_text_is_compared_with_the_error_of_an_exit_and_the_printed_entry_has_it() {
+    let Some(workspace) = service("") else { return };
+    let file = FILE.replace("exec ./server", "echo checksum mismatch >&2; exec ./server");
+    let entry = "[[known]]\nfailure = 'server exited'\ntext = 'checksum'\nbecause = 'x'";
+    workspace.write("rumormill.toml", format!("{file}{entry}"));
+    assert_says(&test_crash(&workspace, "stale-lock", ""), 1, &["text = \"fatal: the lock file exists\""]);
+}
+
+#[test]
+fn a_text_is_not_compared_with_what_a_check_said_at_first() {
+    let check = "a = 'test -e /tmp/asked && echo lost || echo early; touch /tmp/asked; false'\n";
+    let entry = "[[known]]\nfailure = 'a'\ntext = 'early'\nbecause = 'x'";
+    let Some(workspace) = service(&format!("{check}{entry}")) else { return };
+    assert_says(&run(&workspace, "test --time-limit 1"), 1, &["At first the check a said", "never matched"]);
+}
+
+#[test]
+fn a_known_failure_gets_no_advice_on_settle_and_its_calibration_counts_once() {
+    let Some(workspace) = service("") else { return };
+    let file = FILE.replace("settle = '1s'\n", "");
+    workspace.write("rumormill.toml", format!("{file}[[known]]\nfailure = 'health'\nbecause = 'x'"));
+    for number in 1..=2 {
+        let options = format!("--nemesis kill --shard {number}/2 --out part-{number}");
+        let output = hunt(&workspace, "never-well", &options);
+        assert!(output.code == 0 && !output.contains("still failed"), "{output:?}");
+    }
+    assert_says(&run(&workspace, "merge part-1 part-2 --out whole"), 0, &["no new failure in 5 runs"]);
+    let output = test_crash(&workspace, "never-well", "");
+    assert!(output.code == 0 && !output.contains("still failed"), "{output:?}");
+}
+
+#[test]
 fn a_text_is_compared_only_with_what_its_own_check_has_printed() {
     let checks = "a = 'echo one; echo apples >&2; false'\nb = 'echo two; echo pears >&2; false'\n";
     let entry = |name, text| format!("[[known]]\nfailure = '{name}'\ntext = '{text}'\nbecause = 'x'\n");

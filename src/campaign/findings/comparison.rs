@@ -11,6 +11,7 @@ use crate::campaign::hunt_result::Finding;
 use crate::campaign::needs::Control;
 use crate::campaign::progress::{StatusLine, now};
 use crate::campaign::reach::FaultGroup;
+use crate::report::failures::has_judged;
 use crate::scenario::Scenario;
 use crate::sim::fault::Fault;
 use crate::test_mode::extend_in_tests;
@@ -31,7 +32,7 @@ enum Comparison {
 pub(super) enum Repetition {
     Fails(Box<FailedRun>),
     IsCured,
-    /// It has no verdict, or was interrupted.
+    /// It has no verdict, has ended before the failure could show, or was interrupted.
     IsUnclear,
 }
 
@@ -144,8 +145,10 @@ impl Examiner<'_> {
             && !self.sorter.may_accept(&summary)
         {
             Repetition::Fails(Box::new(FailedRun { count: run.count, ..FailedRun::new(scenario, &summary) }))
-        } else {
+        } else if has_judged(&summary, &run.cause.kind) {
             Repetition::IsCured
+        } else {
+            Repetition::IsUnclear
         }
     }
 }

@@ -50,9 +50,9 @@ impl<'a> Journal<'a> {
         let saved_count = self.saved.len();
         for failure in &run.failures {
             let file = self.save_failure(failure);
-            if self.announced.len() < MAX_DIFFERENT_FAILURES
-                && self.announced.insert(failure.cause.identity.clone())
-            {
+            let has_new_identity = self.announced.len() < MAX_DIFFERENT_FAILURES
+                && self.announced.insert(failure.cause.identity.clone());
+            if has_new_identity || file.is_some() {
                 (self.hunt.announce)(&failure.cause, run.outcome.seed, file.as_deref());
             }
         }

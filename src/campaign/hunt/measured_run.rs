@@ -109,6 +109,12 @@ impl MeasuredRun {
         Ok((run, log))
     }
 
+    /// Returns whether this run of the calibration has only known failures, and lets the hunt go on.
+    pub(super) fn is_accepted_trial(&self) -> bool {
+        let ends_hunt = self.outcome.known.unjudged_runs > 0 && self.reach.fault_count() == 0;
+        self.outcome.verdict == Verdict::Pass && !self.spins && !ends_hunt
+    }
+
     /// Runs the scenario again, and compares the digests.
     fn repeat(&mut self, subject: Subject, scenario: &Scenario, summary: &Summary) {
         if subject.protocol.run(scenario, None, None).digest != summary.digest {
@@ -153,6 +159,7 @@ impl MeasuredRun {
         let sorted = sorter.sort(run, &Scenario::clone);
         let RunOutcome { verdict, cause, further_causes, known, .. } = sorted.to_outcome();
         self.outcome = RunOutcome { verdict, cause, further_causes, known, ..self.outcome.clone() };
+        self.outcome.warnings.retain(|warning| !sorted.needless_warnings.contains(&warning.kind));
 
         for ScenarioRun { scenario, summary } in sorted.failures() {
             let is_observed = scenario.system.is_some() && scenario.faults == explicit.scenario.faults;

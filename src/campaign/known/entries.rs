@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{ProblemKind, list_problem_kinds};
+use rumormill_core::internal::{Fingerprint, ProblemKind, list_problem_kinds};
 use serde_json::json;
 
 use crate::base::text::printable;
 use crate::campaign::reach::FaultGroup;
 use crate::campaign::tally::Cause;
 use crate::deployment::{Deployment, KnownFailure, Pattern};
+use crate::report::failures::{FIRST_ANSWER_HEADING, find_logged_error, is_of_check};
 use crate::run::Summary;
 use crate::scenario::document::{ScenarioError, nearest};
 use crate::workload::{Problem, problem_title};
@@ -72,14 +73,18 @@ fn has_text(
         return true;
     }
 
-    let mut lines =
-        Vec::from_iter(summary.programs.quotes_of(problem).into_iter().flat_map(|quote| &quote.lines));
-    // What a server has logged before a forbidden line is not that failure.
-    if is_forbidden_line(problem) {
-        lines.retain(|line| deployment.logs.never.iter().any(|never| never.0.is_match(line)));
-        lines.truncate(1);
+    // What a check has said at first, and what a server has logged and survived, is not the failure.
+    let mut quotes = summary.programs.quotes_of(problem);
+    quotes.retain(|quote| !quote.heading.starts_with(FIRST_ANSWER_HEADING));
+    let mut lines = quotes.iter().flat_map(|quote| &quote.lines);
+    if is_of_check(problem) {
+        lines.any(|line| pattern.is_match(line))
+    } else if is_forbidden_line(problem) {
+        let forbidden = lines.find(|line| deployment.logs.never.iter().any(|never| never.0.is_match(line)));
+        forbidden.is_some_and(|line| pattern.is_match(line))
+    } else {
+        find_logged_error(summary, problem).is_some_and(|error| pattern.is_match(&error))
     }
-    lines.iter().any(|line| pattern.is_match(line))
 }
 
 fn is_forbidden_line(problem: &Problem) -> bool {
@@ -89,13 +94,28 @@ fn is_forbidden_line(problem: &Problem) -> bool {
     return problem.kind.is_empty();
 }
 
-/// Returns the entry that accepts a failure with these faults, as TOML.
-pub(crate) fn format_entry(cause: &Cause, faults: &BTreeSet<FaultGroup>) -> String {
+/// Returns the entry that accepts a failure with these faults, as TOML. No entry accepts a missed bound.
+pub(crate) fn format_entry(cause: &Cause, faults: &BTreeSet<FaultGroup>) -> Option<String> {
+    if matches!(Fingerprint::parse(&cause.identity), Some(Fingerprint::Bound { .. })) {
+        return None;
+    }
+
     let mut entry = format!("[[known]]\nfailure = {}\n", json!(to_check_name(&cause.title)));
     let keys = Vec::from_iter(faults.iter().map(|group| json!(group.key()).to_string()));
     entry += &format!("needs = [{}]\n", keys.join(", "));
-    if let Some(words) = &cause.words {
-        entry += &format!("text = {}\n", json!(regex_lite::escape(words)));
+    let of_words = cause.words.as_deref().map(regex_lite::escape);
+    if let Some(pattern) = of_words.or_else(|| to_pattern(cause.exit_error.as_deref()?)) {
+        entry += &format!("text = {}\n", json!(pattern));
     }
-    entry + "because = \"Say why you accept it.\"\n"
+    Some(entry + "because = \"Say why you accept it.\"\n")
+}
+
+/// Returns a pattern for a line of a log, in which words with digits may differ, as times and ids do.
+fn to_pattern(line: &str) -> Option<String> {
+    let has_digit = |word: &str| word.contains(|c: char| c.is_ascii_digit());
+    let is_constant = |word: &&str| !has_digit(word) && word.contains(char::is_alphabetic);
+    let words = Vec::from_iter(line.split(' '));
+    let span = words.iter().position(is_constant)?..=words.iter().rposition(is_constant)?;
+    let to_part = |word: &&str| if has_digit(word) { r"\S+".to_owned() } else { regex_lite::escape(word) };
+    Some(Vec::from_iter(words[span].iter().map(to_part)).join(" "))
 }

@@ -1,9 +1,9 @@
-//! A protocol whose runs pass if they have only known failures, other than the one for which their scenario
-//! was saved. With it, the test of a fixed bug does not fail for a bug that is accepted.
+//! A protocol whose runs pass if their failure is known. With it, the test of a fixed bug does not fail for
+//! a bug that is accepted, and a new failure is not shrunk into a known one.
 
 use std::sync::Arc;
 
-use rumormill_core::internal::{LogSink, RoleLayout};
+use rumormill_core::internal::{LogSink, RoleLayout, Steering};
 
 use super::Sorter;
 use crate::base::rng::Reseed;
@@ -21,21 +21,53 @@ use crate::workload::Verdict;
 struct ExcusingProtocol {
     protocol: &'static dyn Protocol,
     sorter: Sorter,
+    excused: Excused,
+}
+
+/// The runs that pass in spite of their failures.
+#[derive(Clone, Copy)]
+enum Excused {
+    /// Those with only known failures, other than the one for which their scenario was saved.
+    OtherFailures,
+    /// Those whose first problem an entry may accept.
+    FirstProblem,
 }
 
 /// Returns the subject with a protocol that excuses known failures, if its system file has any.
 pub(crate) fn excuse_known_failures(subject: Subject) -> Subject {
-    if subject.system_file().is_none_or(|file| file.known.is_empty()) {
+    wrap(Sorter { subject, substitute: CrashSubstitute::Nothing }, Excused::OtherFailures)
+}
+
+/// Returns the subject with which a new failure is shrunk: a candidate that an entry may accept passes.
+pub(crate) fn hide_known_failures(sorter: Sorter) -> Subject {
+    wrap(sorter, Excused::FirstProblem)
+}
+
+fn wrap(sorter: Sorter, excused: Excused) -> Subject {
+    let subject = sorter.subject;
+    if sorter.entries().is_empty() {
         return subject;
     }
-    let sorter = Sorter { subject, substitute: CrashSubstitute::Nothing };
     // Leaked, because commands use a protocol until they exit.
-    let protocol = Box::leak(Box::new(ExcusingProtocol { protocol: subject.protocol, sorter }));
+    let protocol = Box::leak(Box::new(ExcusingProtocol { protocol: subject.protocol, sorter, excused }));
     Subject { protocol, ..subject }
 }
 
 impl ExcusingProtocol {
-    fn excuse(&self, scenario: &Scenario, summary: Summary) -> Summary {
+    fn excuse(&self, scenario: &Scenario, mut summary: Summary) -> Summary {
+        match self.excused {
+            Excused::OtherFailures => self.excuse_other_failures(scenario, summary),
+            Excused::FirstProblem => {
+                if self.sorter.may_accept(&summary) {
+                    summary.verdict = Verdict::Pass;
+                    summary.problems.clear();
+                }
+                summary
+            }
+        }
+    }
+
+    fn excuse_other_failures(&self, scenario: &Scenario, summary: Summary) -> Summary {
         let saved = scenario.system.as_ref().and_then(|system| system.failure.as_deref());
         if summary.verdict != Verdict::Fail
             || saved.is_none_or(|identity| find_failure(scenario, &summary, identity).is_some())
@@ -75,6 +107,10 @@ impl Protocol for ExcusingProtocol {
         log: &Arc<dyn LogSink>,
     ) -> Summary {
         self.excuse(scenario, self.protocol.run_with_log(scenario, reseed, observer, log))
+    }
+
+    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
+        self.excuse(scenario, self.protocol.run_steered(scenario, steering, observer))
     }
 
     fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {

@@ -1,7 +1,10 @@
 //! The count of the failures that `[[known]]` accepts. It is part of a stored hunt, and adds up over shards.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
+use crate::campaign::reach::FaultGroup;
 use crate::deployment::KnownFailure;
 
 /// The known failures of some runs.
@@ -14,8 +17,14 @@ pub(crate) struct KnownTally {
     /// Number of runs with a known failure.
     #[serde(rename = "known_runs")]
     pub(crate) runs: u64,
-    /// Number of runs in which a known failure has kept checks from running.
+    /// Number of runs that known failures have kept from being judged in full.
     pub(crate) unjudged_runs: u64,
+    /// The faults after which known failures have kept a run from being judged in full.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) unjudged_faults: BTreeSet<FaultGroup>,
+    /// The faults after which a run was judged in full. Empty without entries.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) judged_faults: BTreeSet<FaultGroup>,
 }
 
 /// An entry of `[[known]]`, with the runs that it has matched.
@@ -52,10 +61,29 @@ impl KnownTally {
         KnownTally { entries: entries.iter().map(to_counted).collect(), ..KnownTally::default() }
     }
 
+    /// Returns the faults that took effect, but after which no run was judged in full.
+    pub(crate) fn list_never_judged(&self) -> BTreeSet<FaultGroup> {
+        &self.unjudged_faults - &self.judged_faults
+    }
+
+    /// Returns whether no run was judged after any fault, or after one that the `needs` of no entry names.
+    pub(crate) fn has_judged_too_little(&self) -> bool {
+        let keys = self.entries.iter().flat_map(|entry| entry.needs.iter().flatten());
+        let mut named = BTreeSet::from_iter(keys.filter_map(|key| FaultGroup::from_key(key)));
+        // A crash is a kill, too.
+        if named.contains(&FaultGroup::Kill) {
+            named.insert(FaultGroup::Crash);
+        }
+        let never_judged = self.list_never_judged();
+        !never_judged.is_empty() && (self.judged_faults.is_empty() || !never_judged.is_subset(&named))
+    }
+
     /// Adds later runs of the same system file.
     pub(crate) fn merge(&mut self, other: &KnownTally) {
         self.runs += other.runs;
         self.unjudged_runs += other.unjudged_runs;
+        self.unjudged_faults.extend(&other.unjudged_faults);
+        self.judged_faults.extend(&other.judged_faults);
         for (entry, added) in self.entries.iter_mut().zip(&other.entries) {
             entry.runs += added.runs;
             entry.first = entry.first.take().or_else(|| added.first.clone());

@@ -1,15 +1,19 @@
 //! What a tally needs to know about one run.
 
+use std::collections::BTreeSet;
+
 use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects};
 
 use super::KnownTally;
 use crate::base::hash::IndexMap;
+use crate::campaign::reach::FaultGroup;
+use crate::report::failures::find_logged_error;
 use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, NemesisKind};
-use crate::workload::Verdict;
+use crate::workload::{Problem, Verdict};
 
 /// The verdict, the warnings and the faults of a run.
 #[derive(Clone, Debug)]
@@ -25,6 +29,8 @@ pub(crate) struct RunOutcome {
     pub(crate) warnings: Vec<WarningGroup>,
     /// The names of the kinds of faults, each with whether a fault of that kind took effect.
     pub(crate) fault_kinds: IndexMap<&'static str, bool>,
+    /// The faults that took effect.
+    pub(crate) fault_groups: BTreeSet<FaultGroup>,
     pub(crate) coverage: FaultCoverage,
 }
 
@@ -37,6 +43,10 @@ pub(crate) struct Cause {
     pub(crate) title: String,
     /// The part of the identity that tells it from others with this title.
     pub(crate) words: Option<String>,
+    /// The kind of the first problem. It is empty for a missed bound.
+    pub(crate) kind: String,
+    /// The error in the log of a server that has exited.
+    pub(crate) exit_error: Option<String>,
     pub(crate) message: String,
 }
 
@@ -44,14 +54,25 @@ impl Cause {
     /// Returns the cause of a run that fails: its first problem, or else an expectation that it misses.
     pub(crate) fn of_failure(scenario: &Scenario, summary: &Summary) -> Cause {
         let report = Report::new(scenario, summary, Overridden::Yes, "");
-        let words = summary.problems.first().and_then(|problem| summary.programs.identity_of(&problem.kind));
+        let problem = summary.problems.first();
+        let exit = problem.filter(|problem| is_exit(problem));
+        let words = problem.and_then(|problem| summary.programs.identity_of(&problem.kind));
         Cause {
             identity: summary.fingerprint(scenario).unwrap_or_default(),
             title: report.name_problem(),
             words: words.map(str::to_owned),
+            kind: problem.map(|problem| problem.kind.to_string()).unwrap_or_default(),
+            exit_error: exit.and_then(|problem| find_logged_error(summary, problem)),
             message: report.describe_cause(),
         }
     }
+}
+
+fn is_exit(problem: &Problem) -> bool {
+    #[cfg(unix)]
+    return problem.kind == crate::process::ViolationKind::ServerEnded.id();
+    #[cfg(not(unix))]
+    return problem.kind.is_empty();
 }
 
 impl RunOutcome {
@@ -77,9 +98,13 @@ impl RunOutcome {
         }
 
         let mut fault_kinds = IndexMap::default();
+        let mut fault_groups = BTreeSet::new();
         for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
             *fault_kinds.entry(storm::name_in_plural(&fault.fault)).or_default() |=
                 effect == FaultEffect::TookEffect;
+            if effect == FaultEffect::TookEffect {
+                fault_groups.insert(FaultGroup::with_length(fault));
+            }
         }
         RunOutcome {
             seed: scenario.seed,
@@ -89,6 +114,7 @@ impl RunOutcome {
             known: KnownTally::default(),
             warnings,
             fault_kinds,
+            fault_groups,
             coverage: fault_coverage(summary, scenario),
         }
     }

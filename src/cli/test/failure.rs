@@ -8,6 +8,7 @@ use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::{SearchLimits, ShrinkResult, search};
+use crate::campaign::known::hide_known_failures;
 use crate::campaign::progress::now;
 use crate::cli::ci::{Case, Suite};
 use crate::cli::{Failure, extend_json, format_row, print, print_note, regress, shrink};
@@ -118,7 +119,7 @@ impl VirtualTest<'_> {
     }
 
     /// Returns the rows with the saved file, and with the commands that run the failure again.
-    fn list_commands(&self, report: &Report<'_>, saved_path: Option<&Path>) -> Vec<Row> {
+    pub(super) fn list_commands(&self, report: &Report<'_>, saved_path: Option<&Path>) -> Vec<Row> {
         let mut rows =
             Vec::from_iter(saved_path.map(|path| Row::command("saved", &from_os(path.as_os_str()))));
         rows.push(Row::command("rerun", &replay_command(self.loaded.subject(), report.seed())));
@@ -173,8 +174,12 @@ impl VirtualTest<'_> {
         saved_path: &Path,
     ) -> Result<ShrinkResult, Failure> {
         let limits = SearchLimits { budget: self.args.budget, jobs: self.args.jobs, start: None };
+        let subject = std::mem::replace(&mut failing.subject, hide_known_failures(self.sorter));
         let result =
-            search(self.built_in, failing, &saved_path.with_extension("small.json"), limits, self.interrupt)?;
+            search(self.built_in, failing, &saved_path.with_extension("small.json"), limits, self.interrupt);
+        failing.subject = subject;
+        let result = result?;
+
         let logs = self.args.logs.to_settings()?.with_label("shrunk", "shrunk");
         logs.log_run(failing.subject.protocol, &result.after.scenario);
         Ok(result)

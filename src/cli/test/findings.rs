@@ -55,7 +55,9 @@ impl VirtualTest<'_> {
         }
         let mut screen = Screen::new(self.terminal);
         for failure in sorted.failures() {
-            add_entry(&mut screen, &format!("`{}`", to_cause(failure).title), &to_entry(failure));
+            if let Some(entry) = to_entry(failure) {
+                add_entry(&mut screen, &format!("`{}`", to_cause(failure).title), &entry);
+            }
         }
         format!("\n{}", screen.finish())
     }
@@ -65,7 +67,7 @@ fn to_cause(failure: &ScenarioRun) -> Cause {
     Cause::of_failure(&failure.scenario, &failure.summary)
 }
 
-fn to_entry(failure: &ScenarioRun) -> String {
+fn to_entry(failure: &ScenarioRun) -> Option<String> {
     format_entry(&to_cause(failure), &FaultGroup::list_effective(&failure.scenario, &failure.summary))
 }
 

@@ -66,7 +66,7 @@ pub(super) fn test(
         stop_rows: &covered.to_rows(),
     };
     suite.add_known(&results.tally.known);
-    if results.tally.has_only_unjudged_runs() {
+    if results.tally.has_judged_too_little() {
         suite.add(Case {
             message: NOTHING_TO_JUDGE.to_owned(),
             ..Case::new("test".to_owned(), Outcome::Unknown)
@@ -274,7 +274,7 @@ fn format_conclusion(SeedsReport { results, requested_runs, .. }: SeedsReport<'_
         None if *runs < requested_runs => {
             format!("The test is not complete: {runs} of {requested_runs} runs were made.")
         }
-        None if tally.has_only_unjudged_runs() => format!("This proves nothing: {NOTHING_TO_JUDGE}."),
+        None if tally.has_judged_too_little() => format!("This proves nothing: {NOTHING_TO_JUDGE}."),
         None if tally.known.runs > 0 && stats.unknown == 0 => {
             format!("No run had a new failure, and {}.", tally.known.describe_count())
         }

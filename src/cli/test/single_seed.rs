@@ -70,7 +70,9 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     add_further_cases(subject, &sorted, suite);
     suite.add_known(&sorted.known);
     let known_rows = sorted.known.to_rows();
-    let mut follow_up = None;
+    // `failing` is then the run with its known failures, which are neither saved nor shrunk.
+    let is_left_open = sorted.is_changed && summary.verdict == Verdict::Unknown;
+    let mut follow_up = is_left_open.then(|| FollowUp::new(None));
     match args.format_report(&report, terminal, test.started_at) {
         // The JSON names the saved files, so it is printed last.
         Some(_) if args.json => {}
@@ -79,6 +81,15 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         }
         Some(text) if known_rows.is_empty() => print(out, &text)?,
         Some(text) => print(out, &format!("{text}\n{}", format_rows(terminal, &known_rows)))?,
+        None if is_left_open => {
+            let findings = Findings {
+                remarks: known_rows,
+                commands: test.list_commands(&report, None),
+                elapsed: now() - test.started_at,
+                ..Findings::default()
+            };
+            print(out, &report.failure_text(terminal, &findings))?;
+        }
         None => {
             let findings = Findings {
                 timeline: timeline.as_ref(),
@@ -122,7 +133,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     follow_up.status.and(trace_result).and(page_result).map(|()| report.exit_code())
 }
 
-/// Sorts the failures of the run. It has no verdict if a known one has ended it before the checks.
+/// Sorts the failures of the run. It has no verdict if known ones have kept it from being judged.
 fn sort_failures(test: &VirtualTest<'_>, summary: &Summary) -> Result<SortedRun, Failure> {
     let run = ScenarioRun { scenario: test.loaded.scenario.clone(), summary: summary.clone() };
     let sorter = test.sorter;

@@ -47,7 +47,11 @@ impl KnownTally {
         }
         if self.unjudged_runs > 0 {
             let runs = format_count(self.unjudged_runs, "run");
-            rows.push(Row::warning(&format!("a known failure ended {runs} before the checks")));
+            rows.push(Row::warning(&format!("known failures kept {runs} from being judged in full")));
+        }
+        let names = Vec::from_iter(self.list_never_judged().into_iter().map(|group| group.names()[1]));
+        if !names.is_empty() {
+            rows.push(Row::warning(&format!("no run was judged in full after {}", names.join(", "))));
         }
         rows
     }

@@ -91,7 +91,7 @@ pub(crate) struct SeedsReport<'a> {
 impl SeedsReport<'_> {
     pub(crate) fn verdict(&self) -> Verdict {
         match self.results.tally.verdicts().verdict_of(self.requested_runs) {
-            Verdict::Pass if self.results.tally.has_only_unjudged_runs() => Verdict::Unknown,
+            Verdict::Pass if self.results.tally.has_judged_too_little() => Verdict::Unknown,
             verdict => verdict,
         }
     }
@@ -111,7 +111,7 @@ impl SeedsReport<'_> {
         ]);
         let (verdict, sentence) = if stats.runs < requested_runs {
             (Verdict::Unknown, "No seed failed, but the test is not complete.".to_owned())
-        } else if self.results.tally.has_only_unjudged_runs() {
+        } else if self.results.tally.has_judged_too_little() {
             (Verdict::Unknown, format!("This proves nothing: {NOTHING_TO_JUDGE}."))
         } else if self.results.tally.known.runs > 0 {
             (Verdict::Pass, "No seed had a new failure.".to_owned())

@@ -17,6 +17,7 @@ use crate::process::Body;
 use crate::process::history_lines::to_history_lines;
 use crate::process::servers::checks::CheckProgress;
 use crate::process::servers::demands::{Listing, list_responses};
+use crate::report::failures::{FIRST_ANSWER_HEADING, to_settle_warning};
 
 use crate::process::servers::host_shell::SPARE_HOST;
 use crate::process::servers::identity::{list_data_words, to_identity};
@@ -303,7 +304,7 @@ impl Examiner<'_, '_> {
             run.incidents.add_quote_of_check(&failure.problem.kind, heading.to_owned(), lines);
         }
         if first_sentence != failure.problem.text {
-            let heading = format!("At first the check {name} said");
+            let heading = format!("{FIRST_ANSWER_HEADING} {name} said");
             run.incidents.add_quote_of_check(&failure.problem.kind, heading, vec![first_sentence]);
         }
 
@@ -330,7 +331,7 @@ impl Examiner<'_, '_> {
                     "the check {name} still failed {} later; if the system needs longer, set `settle`",
                     format_span(retries.waited())
                 );
-                run.check_warnings.push((text, WarningKind::of(&("same answer", name))));
+                run.check_warnings.push((text, to_settle_warning(&failure.problem)));
             }
             Outlook::Lagging | Outlook::Open | Outlook::Final => {}
         }
