@@ -137,10 +137,10 @@ fn a_server_that_does_not_start_is_quoted() {
         ),
         ("--server set.py", ["not found", "write ./set.py"]),
         (
-            "--server 'echo hello; exec sleep 99'",
-            ["hello", "did not get ready within 60 s: its server listens on no port"],
+            "--server 'echo hello; exec sleep 999'",
+            ["hello", "did not get ready within 600 s (`patience`): its server listens on no port"],
         ),
-        ("--server 'sleep 99' --ready 'echo not yet; false'", ["not yet", "--ready exited with status 1"]),
+        ("--server 'sleep 999' --ready 'echo not yet; false'", ["not yet", "--ready exited with status 1"]),
         (
             "--server 'sleep 99' --ready true --setup 'echo no table; exit 4'",
             ["no table", "--setup exited with status 4"],

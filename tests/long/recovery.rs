@@ -112,13 +112,10 @@ fn every_node_is_asked_and_followers_may_refuse() {
 }
 
 #[test]
-fn a_slow_server_gets_the_time_of_settle_and_a_minute() {
+fn a_slow_server_gets_more_time_than_settle() {
     let Some(workspace) = workspace() else { return };
     for workload in ["lin-kv", "g-set"] {
-        let test =
-            |settle: &str| test_restart(&workspace, workload, "slow", &format!("--set settle={settle}"));
-        assert_says(&test("15s"), 1, &["no final answer", "--settle"]);
-        assert_says(&test("25s"), 0, &["PASS"]);
+        assert_says(&test_restart(&workspace, workload, "slow", "--set settle=15s"), 0, &["PASS"]);
     }
 }
 

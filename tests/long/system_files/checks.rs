@@ -167,7 +167,11 @@ fn a_load_of_which_every_request_fails_proves_nothing_unless_it_is_tiny() {
     assert_says(&run(&workspace, "test"), 2, &["UNKNOWN", "every request of the load failed"]);
     workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace(r#""$2""#, "2"));
     assert_says(&run(&workspace, "test --save two.json"), 0, &["PASS"]);
-    assert_says(&run(&workspace, "regress two.json --neighbours 1"), 0, &["PASS"]);
+    assert_says(
+        &run(&workspace, "regress two.json --neighbours 1"),
+        2,
+        &["none of its requests `put` succeeds"],
+    );
 }
 
 #[test]
