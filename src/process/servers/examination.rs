@@ -59,6 +59,7 @@ impl Examine for Mutex<Servers> {
             outcome = examiner.run_probes();
         }
         examiner.warn_of_slow_recovery();
+        examiner.warn_of_late_errors();
         Examination { is_cut_short: outcome.is_err(), ..examiner.result }
     }
 
@@ -149,6 +150,14 @@ impl<'a, 'c> Examiner<'a, 'c> {
             return Err(Stopped);
         }
         entries.ok_or(Stopped)
+    }
+
+    /// Names a server that has first ended with an error after the load. A run that fails lists all warnings anew.
+    fn warn_of_late_errors(&self) {
+        let servers = &mut *self.servers();
+        if !servers.exits.has_warned && self.result.failures.is_empty() {
+            servers.site.run.check_warnings.extend(servers.exits.warn_of_errors());
+        }
     }
 
     /// Says how long a system has needed, if that was much longer than `settle`.

@@ -43,12 +43,20 @@ pub(super) struct Exits {
     /// Number of servers that a role has let end with an error, for good or without a fault, and the first of them.
     error_count: u64,
     first_error: Option<String>,
+    /// Whether the run has its warning about them.
+    pub(super) has_warned: bool,
 }
 
 impl Exits {
     pub(super) fn new(node_count: usize) -> Exits {
         let held_exits = (0..node_count).map(|_| Vec::new()).collect();
-        Exits { crashes: Crashes::new(node_count), held_exits, error_count: 0, first_error: None }
+        Exits {
+            crashes: Crashes::new(node_count),
+            held_exits,
+            error_count: 0,
+            first_error: None,
+            has_warned: false,
+        }
     }
 
     /// Records that a server has ended with an error for which its role provides. Fails the run if it keeps doing that.
@@ -127,8 +135,9 @@ impl Exits {
         self.held_exits[node.index()].clear();
     }
 
-    pub(super) fn warn_of_errors(&self) -> Option<(String, WarningKind)> {
+    pub(super) fn warn_of_errors(&mut self) -> Option<(String, WarningKind)> {
         let first = self.first_error.as_ref()?;
+        self.has_warned = true;
         let text = format!("{} ended with an error, first {first}", format_count(self.error_count, "server"));
         Some((text, WarningKind::of(&"server errors")))
     }

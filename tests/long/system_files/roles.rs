@@ -67,7 +67,7 @@ fn a_fault_excuses_only_the_crashes_that_it_could_reach() {
 
 #[test]
 fn a_server_that_stays_up_without_faults_must_not_keep_exiting_with_status_0() {
-    let role = "[roles.job]\nrun = 'test -e pid && exit; touch pid; sleep $ROUND; rm pid'\nready = 'true'\nrestart = true";
+    let role = "[roles.job]\nrun = 'test -e pid && exec sleep 0.5; touch pid; sleep $ROUND; rm pid'\nready = 'true'\nrestart = true";
     let Some(workspace) = system(role) else { return };
     workspace.write(
         "s.json",
