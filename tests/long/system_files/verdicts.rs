@@ -103,7 +103,7 @@ fn a_hunt_tells_forbidden_patterns_apart() {
 
 #[test]
 fn shrinking_keeps_the_sentence_of_a_check_but_not_its_numbers() {
-    let check = r#"n=$(grep -c put); echo "$((100 / n))% of order-$n is lost"; exit 1"#;
+    let check = r#"n=$(grep -c put); echo "$((100 / n))% of order-$n is lost"; echo cite 0; exit 1"#;
     let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{CLIENTS}[checks]\nc = '{check}'")) else {
         return;
     };
