@@ -323,3 +323,13 @@ impl ViolationGroup {
         format!("{text}{repetitions}{}", kind.maelstrom_behaviour().describe())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reports_know_the_kind_of_an_exit() {
+        assert_eq!(ViolationKind::ServerEnded.id(), crate::report::failures::SERVER_EXITED);
+    }
+}

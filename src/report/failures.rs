@@ -15,6 +15,9 @@ use crate::workload::{Problem, Verdict};
 /// The start of the heading of what a check said before its final answer.
 pub(crate) const FIRST_ANSWER_HEADING: &str = "At first the check";
 
+/// The kind of the problem that a server has exited.
+pub(crate) const SERVER_EXITED: &str = "server exited";
+
 /// Returns the position of the first problem of each different failure, in their order.
 ///
 /// The judge of a built-in workload counts as one check, because a single bug often breaks several of its

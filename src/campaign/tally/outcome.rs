@@ -7,13 +7,13 @@ use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_co
 use super::KnownTally;
 use crate::base::hash::IndexMap;
 use crate::campaign::reach::FaultGroup;
-use crate::report::failures::find_logged_error;
+use crate::report::failures::{SERVER_EXITED, find_logged_error};
 use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, NemesisKind};
-use crate::workload::{Problem, Verdict};
+use crate::workload::Verdict;
 
 /// The verdict, the warnings and the faults of a run.
 #[derive(Clone, Debug)]
@@ -55,7 +55,7 @@ impl Cause {
     pub(crate) fn of_failure(scenario: &Scenario, summary: &Summary) -> Cause {
         let report = Report::new(scenario, summary, Overridden::Yes, "");
         let problem = summary.problems.first();
-        let exit = problem.filter(|problem| is_exit(problem));
+        let exit = problem.filter(|problem| problem.kind == SERVER_EXITED);
         let words = problem.and_then(|problem| summary.programs.identity_of(&problem.kind));
         Cause {
             identity: summary.fingerprint(scenario).unwrap_or_default(),
@@ -66,13 +66,6 @@ impl Cause {
             message: report.describe_cause(),
         }
     }
-}
-
-fn is_exit(problem: &Problem) -> bool {
-    #[cfg(unix)]
-    return problem.kind == crate::process::ViolationKind::ServerEnded.id();
-    #[cfg(not(unix))]
-    return problem.kind.is_empty();
 }
 
 impl RunOutcome {
