@@ -460,8 +460,7 @@ fn fill_in_protocol(
     let to_failure = |error| Failure::bad_scenario(document.locate_error(error));
     let Some(&workload) = workload.keys().first() else { return Ok(()) };
     let Some(entry) = protocols.default_for(workload) else {
-        let names: Vec<&str> = protocols.one_for_each_workload().map(|entry| entry.workload).collect();
-        let error = ScenarioError::unknown_name("workload", workload, &names);
+        let error = unknown_workload(protocols, workload);
         return Err(to_failure(error.under_key(workload).under_key("workload")));
     };
     let protocol = serde_json::json!({ entry.name: {} });
@@ -518,6 +517,18 @@ pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioErr
             "; to use a node from your own crate, start the program of that crate: `cargo run` in its folder";
     }
     error
+}
+
+/// Returns the error for a workload that no protocol serves.
+pub(super) fn unknown_workload(protocols: &Protocols, name: &str) -> ScenarioError {
+    if name == "convergence" {
+        let text = "the workload `convergence` is only for nodes in Rust, which supply its types. To compare the \
+                    replicas of a program, write a system file with a check that has `equal = true` \
+                    (docs/guides/crdts.md)";
+        return ScenarioError::at("", text);
+    }
+    let names = Vec::from_iter(protocols.one_for_each_workload().map(|entry| entry.workload));
+    ScenarioError::unknown_name("workload", name, &names)
 }
 
 /// Rejects `--set protocol.NAME...` or `--set workload.NAME...` if NAME is not the scenario's protocol or workload.

@@ -2,10 +2,10 @@
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::load::equal_ranges;
-use super::{CliResult, Exit, Failure, print};
+use super::{CliResult, Exit, Failure, print, shell_word};
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::commands::program_path;
 use crate::scenario::MAX_NODES;
@@ -30,7 +30,8 @@ Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// Name of the scenario. The file is NAME.json in the current folder. With --system, --crate or --examples, the name of the new folder.
+    /// Name of the scenario. The file is NAME.json. With --system, --crate or --examples, the name of the
+    /// new folder. It can be a path.
     #[arg(value_name = "NAME", required_unless_present = "system")]
     name: Option<String>,
     /// Write a system file instead of a scenario: rumormill.toml, with a small server that passes. Without NAME, into this folder.
@@ -66,13 +67,14 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
     }
     if args.own_crate {
         let example = args.example.unwrap_or(Example::Gossip);
-        if let Some(advice) = own_crate::write(protocols, given_name, example)? {
+        if let Some(advice) = own_crate::write(protocols, Path::new(given_name), example)? {
             print(out, &advice)?;
         }
         print(out, &format_next_steps(given_name))?;
         return Ok(0);
     }
-    let name = given_name.strip_suffix(".json").unwrap_or(given_name);
+    let stem = given_name.strip_suffix(".json").unwrap_or(given_name);
+    let name = stem.rsplit(std::path::is_separator).next().unwrap_or(stem);
     let is_allowed = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
     if !name.starts_with(char::is_alphanumeric) || !name.chars().all(is_allowed) {
         let text = format!(
@@ -80,11 +82,12 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         );
         return Err(Failure::usage(text));
     }
-    let path = PathBuf::from(format!("{name}.json"));
+    let path = PathBuf::from(format!("{stem}.json"));
     let mut text = fill_template(args)?.replace("NAME", name);
     if let Some(own) = protocols.own_default() {
         text = with_own_node(&text, own);
     }
+    folder::create_parent(&path)?;
     let file = OpenOptions::new().write(true).create_new(true).open(&path);
     let result = file.and_then(|mut file| {
         // A partial file, as on a full disk, is removed.
@@ -97,7 +100,10 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         }
         _ => Failure::file(&path, &error),
     })?;
-    print(out, &format!("{name} is written. Run it: {} run {name}\n", program_path()))?;
+    print(
+        out,
+        &format!("{name} is written. Run it: {} run {}\n", program_path(), shell_word(&name.to_string())),
+    )?;
     Ok(0)
 }
 
@@ -143,7 +149,8 @@ fn with_own_node(template: &str, own: &ProtocolEntry) -> String {
     text
 }
 
-fn format_next_steps(name: &str) -> String {
+fn format_next_steps(folder: &str) -> String {
+    let name = shell_word(folder.trim_end_matches(std::path::is_separator));
     format!(
         "{name}/ is written: a node (src/lib.rs), a scenario (storm.json) and tests (tests/node.rs). Next steps:\n\n  \
          cd {name}\n  \

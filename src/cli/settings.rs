@@ -4,7 +4,7 @@ use rumormill_core::internal::{FaultNeed, check_fault_needs};
 
 use serde_json::{Value, json};
 
-use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol};
+use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol, unknown_workload};
 use super::program::ExternalProgramArgs;
 use super::{Failure, print_note, topology};
 use crate::base::time::Span;
@@ -17,7 +17,7 @@ use crate::campaign::settings::{
 use crate::deployment::ALL_KINDS;
 use crate::deployment::{Deployment, REQUESTS};
 use crate::registry::{Protocols, command};
-use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::document::Document;
 use crate::sim::network::Profile;
 use crate::sweep::short_form::ShortForm;
 use crate::workload::load::ClientAssignment;
@@ -130,9 +130,7 @@ impl ScenarioArgs {
         nodes: NodeKind,
     ) -> Result<ProtocolChoice, Failure> {
         let Some(default) = protocols.default_for(workload) else {
-            let workloads: Vec<&str> =
-                protocols.one_for_each_workload().map(|entry| entry.workload).collect();
-            let error = ScenarioError::unknown_name("workload", workload, &workloads);
+            let error = unknown_workload(protocols, workload);
             return Err(Failure::usage(error.with_position("--workload")));
         };
         if workload == command::NAME && nodes.servers().is_none() {

@@ -1,7 +1,7 @@
 //! `shrink`: searches for the smallest scenario that fails for the same reason as a given one, and prints the result.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use rumormill_core::internal::SearchPosition;
 
@@ -9,7 +9,7 @@ use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
 use super::progress::progress_output;
 use super::tested_program::RunArgs;
-use super::{CliResult, Exit, Failure, format_row, print, regress};
+use super::{CliResult, Exit, Failure, extend_json, format_row, print, regress};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{format_count, printable};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
@@ -29,6 +29,9 @@ Examples:
   rumormill shrink lossy-without-repair --out small.json
   rumormill run small.json";
 
+/// The word that marks the file of a shrunk scenario.
+const SMALL: &str = "small";
+
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_args(RunArgs::describe_scenario_arg("SCENARIO", RunArgs::FAILING_SCENARIO_HELP)))]
 pub(super) struct Args {
@@ -43,9 +46,13 @@ pub(super) struct Args {
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
-    /// Write the smallest scenario to FILE (default: next to the scenario, with the extension .small.json).
+    /// Write the smallest scenario to FILE (default: next to the scenario, with the extension .small.json). With
+    /// --resume, the default is the scenario's own file.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     out: Option<PathBuf>,
+    /// Print the report of the smallest run as JSON.
+    #[arg(long, help_heading = super::OUTPUT)]
+    json: bool,
     #[command(flatten)]
     html: Html,
 }
@@ -60,9 +67,12 @@ pub(super) fn shrink(
     let protocols = &*args.run.external.for_scenario(&args.run.scenario).apply_to(built_in)?;
     let loaded = args.run.load(protocols)?;
     let _quiet = QuietPanics::begin();
-    let path = args.out.clone().unwrap_or_else(|| to_path(&args.run.scenario).with_extension("small.json"));
+    let input = to_path(&args.run.scenario);
+    // The file of a search that has stopped is only its state so far.
+    let is_replaced = args.out.is_none() && args.resume.is_some() && input.is_file();
+    let path = if is_replaced { input } else { args.out.clone().unwrap_or_else(|| to_small_path(&input)) };
     // An unusable path is reported before the search, which can take long.
-    let outputs = [("--out", Some(&*path)), ("--html", args.html.html.as_deref())];
+    let outputs = [("--out", (!is_replaced).then_some(&*path)), ("--html", args.html.html.as_deref())];
     check_conflicts(&[loaded.reserved_file()], &outputs)?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     if path.is_dir() || folder.is_some_and(|folder| !folder.is_dir()) {
@@ -76,7 +86,9 @@ pub(super) fn shrink(
     let limits = SearchLimits { budget: args.budget, jobs: args.jobs, start: args.resume };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);
-    let text = if terminal.is_verbose() {
+    let text = if args.json {
+        format_json(&result)
+    } else if terminal.is_verbose() {
         describe_in_full(&result, terminal)
     } else {
         describe_briefly(&result, terminal, Findings { elapsed: now() - started_at, ..Findings::default() })
@@ -84,6 +96,36 @@ pub(super) fn shrink(
     print(out, &text)?;
     let page_result = write_page(protocol, &result, &args.html);
     result.into_status().and(page_result).map(|()| 0)
+}
+
+/// Returns `NAME.small.json` for `NAME.json`. If the name says "small" already, it gets a number from 2 on.
+fn to_small_path(input: &Path) -> PathBuf {
+    let stem = input.file_stem().map(from_os).unwrap_or_default();
+    let numbered = stem.rsplit_once('-').and_then(|(name, number)| Some((name, number.parse::<u32>().ok()?)));
+    let (name, number) = numbered.unwrap_or((&stem, 1));
+    if name.rsplit('.').next() != Some(SMALL) {
+        return input.with_extension(format!("{SMALL}.json"));
+    }
+    input.with_file_name(to_path(&format!("{name}-{}.json", u64::from(number) + 1)))
+}
+
+/// Returns the report of the smallest run as `run --json` prints it, with the keys of the search.
+fn format_json(result: &ShrinkResult) -> String {
+    let to_size = |run: &ScenarioRun| serde_json::json!({ "requests": run.request_count(), "faults": run.fault_count(), "nodes": run.node_count() });
+    let saved = Vec::from_iter(result.write_result.is_ok().then(|| result.path.to_string_lossy()));
+    let more = serde_json::json!({
+        "saved": saved,
+        "continue": result.continue_command,
+        "search": {
+            "before": to_size(&result.before),
+            "after": to_size(&result.after),
+            "candidates": result.candidates_tried,
+            "is_minimal": result.end == SearchEnd::Finished,
+            "needs": result.needs,
+        },
+    });
+    let ScenarioRun { scenario, summary } = &result.after;
+    extend_json(&Report::new(scenario, summary, Overridden::Yes, &result.rerun_command).json(None), &more)
 }
 
 /// Writes the page of the smallest run, if `--html` is given.
@@ -120,7 +162,7 @@ pub(super) fn describe_briefly(result: &ShrinkResult, terminal: Terminal, findin
     };
     let mut remarks = findings.remarks;
     if !result.needs.is_empty() {
-        remarks.push(Row::text("needs", &result.needs.join(", ")));
+        remarks.push(Row::text(label_needs(result), &result.needs.join(", ")));
     }
     remarks.extend(reason.map(|reason| {
         let tried = format_count(result.candidates_tried, "scenario");
@@ -133,6 +175,11 @@ pub(super) fn describe_briefly(result: &ShrinkResult, terminal: Terminal, findin
     let findings = Findings { seeds, shrunk_from, timeline, remarks, commands, run_command, elapsed };
     Report::new(scenario, summary, Overridden::Yes, "").failure_text(terminal, &findings)
         + &format_unwritten(result)
+}
+
+/// Returns the label for the settings of the smallest run. A stopped search has not tested those of a system.
+fn label_needs(result: &ShrinkResult) -> &'static str {
+    if result.end != SearchEnd::Finished && result.after.scenario.system.is_some() { "with" } else { "needs" }
 }
 
 /// Returns the smallest scenario if its file could not be written, so that the result of a long search is not lost. Otherwise "".
@@ -166,7 +213,7 @@ fn describe_search(result: &ShrinkResult) -> String {
         row("deviations", &format!("{before} -> {after}{note}"));
     }
     if !result.needs.is_empty() {
-        row("needs", &result.needs.join(", "));
+        row(label_needs(result), &result.needs.join(", "));
     }
     let outcome = match result.end {
         SearchEnd::Finished => "; no smaller one fails the same way",

@@ -110,9 +110,8 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
     }
     let mut deployment =
         Deployment::parse(&path, read_bytes(&name, &path)?).map_err(Failure::bad_scenario)?;
-    let workloads: Vec<&str> = protocols.one_for_each_workload().map(|entry| entry.workload).collect();
-    if !workloads.contains(&deployment.workload()) {
-        let error = ScenarioError::unknown_name("workload", deployment.workload(), &workloads);
+    if protocols.default_for(deployment.workload()).is_none() {
+        let error = super::load::unknown_workload(protocols, deployment.workload());
         return Err(to_failure(&deployment, error.under_key("clients.workload")));
     }
     known::check_names(&deployment).map_err(|error| to_failure(&deployment, error))?;

@@ -717,7 +717,7 @@ fn new_writes_a_valid_scenario_and_never_overwrites() {
         );
         assert_eq!(workspace.read("my-own.json"), "mine");
     }
-    for name in ["", ".json", "a/b", "../x", "a b", "a\x1b[31m", "a\"b"] {
+    for name in ["", ".json", "a/", "../", "a b", "a\x1b[31m", "a\"b"] {
         let output = workspace.run(["new", name]);
         assert!(
             output.code == 64 && output.stderr.contains("use letters, digits, - and _"),
@@ -858,7 +858,7 @@ fn new_crate_writes_all_files_and_never_overwrites() {
         ("two-faced", 74, "this file or folder exists already"),
         ("gossip", 64, "this name is taken; choose another, such as my-gossip"),
         ("match", 64, "this name is taken"),
-        ("../up", 64, "is not a valid name for a crate"),
+        ("up/..", 64, "is not a valid name for a crate"),
         ("7up", 64, "is not a valid name for a crate"),
         ("", 64, "is not a valid name for a crate"),
     ] {
@@ -869,6 +869,22 @@ fn new_crate_writes_all_files_and_never_overwrites() {
     let inner = Workspace::with("Cargo.toml", "[workspace]\n");
     assert_eq!(inner.run(["new", "--crate", "inner"]).code, 0);
     assert!(inner.read("inner/Cargo.toml").contains("\n[workspace]\n"));
+}
+
+#[test]
+fn new_takes_a_path_and_creates_its_folders() {
+    let workspace = Workspace::new();
+    assert!(workspace.run(["new", "--crate", "my crates/two-faced/"]).contains("cd 'my crates/two-faced'\n"));
+    assert!(workspace.read("my crates/two-faced/Cargo.toml").contains("name = \"two-faced\""));
+
+    assert!(workspace.run(["new", "my tests/storm"]).contains(" run 'my tests/storm.json'"));
+    assert!(workspace.read("my tests/storm.json").contains("\"name\": \"storm\""));
+}
+
+#[test]
+fn the_error_for_a_workload_of_rust_nodes_says_what_programs_can_use() {
+    let output = Workspace::new().run(["test", "-w", "convergence"]);
+    assert!(output.code == 64 && output.stderr.contains("a check that has `equal = true`"), "{output:?}");
 }
 
 #[test]

@@ -12,6 +12,7 @@ pub(super) fn write_new_folder(
     files: impl Iterator<Item = (PathBuf, impl AsRef<str>)>,
 ) -> Result<(), Failure> {
     let name = folder.display().to_string();
+    create_parent(folder)?;
     std::fs::create_dir(folder).map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => Failure {
             exit: Exit::Io,
@@ -26,6 +27,13 @@ pub(super) fn write_new_folder(
         })?;
     }
     Ok(())
+}
+
+/// Creates the folders above a path, as far as they are missing.
+pub(super) fn create_parent(path: &Path) -> Result<(), Failure> {
+    let Some(parent) = path.parent() else { return Ok(()) };
+    std::fs::create_dir_all(parent)
+        .map_err(|error| Failure::io(&format!("{}: the folder cannot be created", parent.display()), &error))
 }
 
 /// Creates these files, if none of them exists yet.

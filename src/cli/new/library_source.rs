@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::cli::shell_word;
+
 /// Where a new crate expects the source if the program cannot find it, relative to the crate.
 const EXPECTED_CHECKOUT: &str = "../rumormill";
 
@@ -74,14 +76,16 @@ impl LibrarySource {
         }
     }
 
-    /// Returns what the user must do before the crate of this name builds, if anything.
-    pub(super) fn advice(&self, name: &str) -> Option<String> {
-        let has_checkout = Path::new(name).join(EXPECTED_CHECKOUT).join("node/Cargo.toml").exists();
+    /// Returns what the user must do before the crate in this folder builds, if anything.
+    pub(super) fn advice(&self, folder: &Path) -> Option<String> {
+        let name = folder.display();
+        let checkout = shell_word(&folder.with_file_name("rumormill").to_string_lossy());
+        let has_checkout = folder.join(EXPECTED_CHECKOUT).join("node/Cargo.toml").exists();
         (*self == LibrarySource::Unknown && !has_checkout).then(|| {
             format!(
                 "The crate needs the source of rumormill {}, and this program does not know where it is.\n\
                  With the URL of rumormill's repository, run this in the current folder:\n\n  \
-                 git clone URL rumormill\n\n\
+                 git clone URL {checkout}\n\n\
                  Or change the three paths that begin with {EXPECTED_CHECKOUT} in {name}/Cargo.toml:\n\
                  let them lead to your checkout, or replace each `path = ...` with `git = \"URL\"`.\n\n",
                 env!("CARGO_PKG_VERSION"),
@@ -119,7 +123,7 @@ mod tests {
             std::fs::write(database.join("FETCH_HEAD"), fetch_head).unwrap();
             let source = LibrarySource::of_folder(&checkout);
             assert_eq!(source.to_dependency_keys("/node"), r#"git = "https://host/mill", rev = "4f5e""#);
-            assert_eq!(source.advice("my-node"), None);
+            assert_eq!(source.advice(Path::new("my-node")), None);
         }
     }
 
@@ -131,7 +135,7 @@ mod tests {
 
         let source = LibrarySource::of_folder(&home.path().join("deleted"));
         assert_eq!(source.to_dependency_keys("/node"), r#"path = "../rumormill/node""#);
-        let advice = source.advice("my-node").unwrap();
+        let advice = source.advice(Path::new("my-node")).unwrap();
         assert!(advice.contains("../rumormill in my-node/Cargo.toml"), "{advice}");
     }
 }

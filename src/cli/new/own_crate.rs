@@ -71,8 +71,13 @@ const RESERVED_NAMES: [&str; 48] = [
     "rumormill-core", "rumormill-linux", "rumormill-node",
 ];
 
-/// Creates the crate in a new folder of its name. Returns what the user must do before it builds, if anything.
-pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Result<Option<String>, Failure> {
+/// Creates the crate in a new folder, after which it is named. Returns what the user must do before it builds, if anything.
+pub(super) fn write(
+    protocols: &Protocols,
+    folder: &Path,
+    example: Example,
+) -> Result<Option<String>, Failure> {
+    let name = &*folder.file_name().unwrap_or(folder.as_os_str()).to_string_lossy();
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_allowed) {
         let text = format!(
@@ -83,7 +88,6 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
     if RESERVED_NAMES.contains(&name.replace('_', "-").as_str()) || protocols.find(name).is_some() {
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
-    let folder = Path::new(name);
     let source = LibrarySource::of_this_program();
     let files = SHARED_FILES.iter().chain(example.files()).map(|(path, text)| {
         let text = rename_node_type(text, name, example);
@@ -92,7 +96,7 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
     });
     write_new_folder(folder, files)?;
     format_sources(folder);
-    Ok(source.advice(name))
+    Ok(source.advice(folder))
 }
 
 /// Runs rustfmt if it is installed, as `cargo new` does: the crate's name changes the lengths of lines and the order of imports.

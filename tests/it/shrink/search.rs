@@ -148,7 +148,19 @@ fn a_stopped_search_prints_the_command_that_continues_it() {
     let line = stopped.stdout.lines().find(|line| line.trim_start().starts_with("continue")).unwrap();
     let continued = workspace.run(line.split_whitespace().skip(2));
     assert!(continued.code == 0 && !continued.contains("continue"), "{continued:?}");
-    assert_eq!(workspace.read("a.small.json").matches("\"request\"").count(), 1);
+    assert_eq!(workspace.read("a.json").matches("\"request\"").count(), 1);
+}
+
+#[test]
+fn the_json_of_a_search_names_its_file_whose_name_says_small_only_once() {
+    let workspace = Workspace::new();
+    let mut input = "lossy-without-repair".to_owned();
+    for ending in ["small.json", "small-2.json", "small-3.json"] {
+        let result = workspace.run(["shrink", &input, "--json"]).json();
+        input = format!("lossy-without-repair.{ending}");
+        assert!(result["saved"][0] == *input && result["verdict"] == "fail", "{result}");
+        assert!(result["search"]["after"]["requests"] == 1 && result["search"]["is_minimal"] == true);
+    }
 }
 
 #[test]
