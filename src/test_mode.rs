@@ -12,7 +12,8 @@ const MIN_EXTENDED_LIMIT: Duration = Duration::from_secs(20);
 /// The length of an extended limit. It ends before the timeout of a test, so that the test can show a report.
 const EXTENDED_LIMIT: Duration = Duration::from_secs(1_500);
 
-fn is_on() -> bool {
+/// Returns whether this is such a test. It gets no notes that depend on the time or the machine.
+pub(crate) fn is_on() -> bool {
     std::env::var_os("RUMORMILL_TEST_MODE").is_some()
 }
 

@@ -312,6 +312,12 @@ impl Tracer {
         }
     }
 
+    /// Returns the source file of Python that the programs have read after `count` others, if they have a disk.
+    /// Python reads the source of a module only if it has no compiled form.
+    pub fn find_python_source(&self, count: usize) -> Option<&std::path::Path> {
+        Some(self.files.mount.as_ref()?.python_sources.get_index(count)?)
+    }
+
     /// Returns the gaps that the program has met since the last call.
     pub fn take_gaps(&mut self) -> Vec<Gap> {
         std::mem::take(&mut self.node.notes.gaps)

@@ -42,6 +42,8 @@ pub struct Mount {
     /// For each process, the number of held copies at which its descriptors were last checked.
     checked_copies: IndexMap<i32, usize>,
     pub(super) open_files: open_files::OpenFiles,
+    /// The source files of Python that have been opened for reading, by the paths that the programs have used.
+    pub(crate) python_sources: IndexSet<PathBuf>,
 }
 
 impl Mount {
@@ -72,6 +74,7 @@ impl Mount {
             last_executed: None,
             checked_copies: IndexMap::default(),
             open_files: open_files::OpenFiles::default(),
+            python_sources: IndexSet::default(),
         })
     }
 

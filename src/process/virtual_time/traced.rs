@@ -29,6 +29,7 @@ mod inspections;
 mod machines;
 mod pool;
 mod probe;
+mod python_sources;
 mod stalls;
 mod startup;
 
@@ -183,6 +184,7 @@ impl TracedProcess {
             |deadline: u64| Span::from_nanos(deadline.saturating_sub(program_time).clamp(1, next_change));
         let wake_up = self.tracer.first_deadline().map(to_delay);
         let StepEvents { packets, caveats, child_exits, stalls } = self.tracer.take_events();
+        python_sources::note_compilation(&self.tracer);
         let lines = self.take_lines()?;
         if !lines.is_empty() || !packets.is_empty() {
             self.loop_watch.note_output();

@@ -145,6 +145,11 @@ impl DiskCall<'_, '_> {
                 let is_too_long = memory.read(address, libc::PATH_MAX as usize).is_ok();
                 return Ok(Some(fail(if is_too_long { libc::ENAMETOOLONG } else { libc::EFAULT })));
             };
+            if matches!(usage, PathCall::Open { flags, .. } if !is_for_change(flags))
+                && text.ends_with(b".py")
+            {
+                self.mount.python_sources.insert(to_path(&text).to_owned());
+            }
             // The kernel refuses such a call, or reads the link that a descriptor stands for.
             if text.is_empty() && !argument.may_be_empty {
                 return Ok(None);
