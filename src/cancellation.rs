@@ -1,11 +1,12 @@
-//! Cancels runs of external programs on a signal, since they may take minutes. Runs of built-in protocols are not cancelled.
+//! Cancels runs of external programs on a signal, or when a search abandons them, since they may take
+//! minutes. Runs of built-in protocols are not cancelled.
 
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_core::internal::{ProblemKind, check_abandonment, has_abandoned_run};
 
 use crate::workload::Problem;
 
@@ -22,9 +23,10 @@ pub(crate) fn has_run_programs() -> bool {
     HAS_RUN_PROGRAMS.load(Ordering::Relaxed)
 }
 
-/// Returns whether any run has been cancelled. From then on, the outcomes of runs must not be counted or stored.
+/// Returns whether a signal has cancelled any run, or the work of this thread is abandoned. From then on, the
+/// outcomes of runs must not be counted or stored.
 pub(crate) fn has_cancelled() -> bool {
-    HAS_CANCELLED.load(Ordering::SeqCst)
+    HAS_CANCELLED.load(Ordering::SeqCst) || has_abandoned_run()
 }
 
 static SHORTAGE: OnceLock<Shortage> = OnceLock::new();
@@ -62,11 +64,16 @@ impl Cancellation {
         Cancellation { began_before_signal: !IS_REQUESTED.load(Ordering::SeqCst) }
     }
 
-    /// Returns an "interrupted" problem if a signal has arrived since this run began.
+    /// Returns an "interrupted" problem if a signal has arrived since this run began, or if it is abandoned.
     pub(crate) fn check(&self) -> Option<Problem> {
-        (self.began_before_signal && IS_REQUESTED.load(Ordering::SeqCst)).then(|| {
+        let text = if self.began_before_signal && IS_REQUESTED.load(Ordering::SeqCst) {
             HAS_CANCELLED.store(true, Ordering::SeqCst);
-            Problem::new(ProblemKind::Interrupted, "a signal ended the run".to_owned())
-        })
+            "a signal ended the run"
+        } else if check_abandonment() {
+            "the search no longer needs the run"
+        } else {
+            return None;
+        };
+        Some(Problem::new(ProblemKind::Interrupted, text.to_owned()))
     }
 }

@@ -21,12 +21,14 @@ pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
+pub use crate::run::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
 pub use crate::run::determinism::find_differing_event;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
 pub use crate::run::explore::recovery::can_crash_in_recovery;
 pub use crate::run::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };
+pub use crate::run::lookahead::{Lookahead, with_lookahead};
 pub use crate::run::neighbours::add_neighbours;
 pub use crate::run::recovery::{
     EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, RecoveryLimit, check_recovery,

@@ -1,20 +1,29 @@
 //! The first runs of a hunt, and the plan that follows from them: one run without faults, and then some without a node that matters.
+//!
+//! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.
 
-use rumormill_core::internal::FaultScope;
+use std::ops::Range;
+
+use rumormill_core::internal::{FaultScope, with_lookahead};
 
 use super::hunt::{Hunt, MeasuredRun};
 use super::hunt_result::Calibrated;
-use super::pace::{Pace, RequestLog};
+use super::pace::Pace;
 use super::plan::{Measurements, Plan};
 use super::progress::StatusLine;
 use super::settings::Settings;
 use crate::base::id::{NodeId, NodeSet};
+use crate::base::thread_pool::core_count;
 use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
 use crate::workload::Verdict;
+
+mod trials;
+
+use trials::{Trial, Trials};
 
 /// Seconds of requests without faults: in the first run, and before most outages.
 const CALM_SECONDS: u64 = 3;
@@ -75,8 +84,8 @@ struct SlowestOutage {
 struct Calibration<'a> {
     hunt: &'a Hunt<'a>,
     /// The settings as the user has given them, and their scenario.
-    settings: Settings,
-    scenario: Scenario,
+    settings: &'a Settings,
+    scenario: &'a Scenario,
     count_run: &'a dyn Fn(MeasuredRun),
     status: StatusLine,
 }
@@ -92,14 +101,34 @@ pub(super) fn calibrate(
     let scenario = (hunt.load)(&settings)?;
     // The timeout of a command follows from the time limit, which the hunt changes.
     settings.load.timeout = Some(scenario.timeout);
-    let calibration =
-        Calibration { hunt, settings, scenario, count_run, status: StatusLine::new(hunt.batch.progress) };
+    let status = StatusLine::new(hunt.batch.progress);
+    let calibration = Calibration { hunt, settings: &settings, scenario: &scenario, count_run, status };
 
+    // A run of nodes in Rust cannot be abandoned, so a wrong guess would cost time.
+    let jobs = if hunt.subject.program.is_some() { hunt.batch.jobs.unwrap_or_else(core_count) } else { 1 };
+    let run = |trial: &Trial| trial.run(hunt, &settings);
+    let measured =
+        with_lookahead(jobs, &run, |lookahead| measure(&calibration, &mut Trials::new(hunt, lookahead)))?;
+    measured.map(|measurements| Plan::new(hunt, &settings, measurements)).transpose()
+}
+
+/// Makes all runs of the calibration. Returns `None` if the hunt ends here.
+fn measure(
+    calibration: &Calibration<'_>,
+    trials: &mut Trials<'_, '_>,
+) -> Result<Option<Measurements>, Failure> {
+    let Calibration { hunt, settings, scenario, count_run, .. } = *calibration;
     calibration.status.show("running without faults");
-    let run_calm = |rate| calibration.run_trial(Span::from_secs(CALM_SECONDS), rate, None);
-    let mut trial = run_calm(CALM_RATES[0])?;
+    let [slow, fast] =
+        CALM_RATES.map(|rate| Trial { time_limit: Span::from_secs(CALM_SECONDS), rate, fault: None });
+    slow.log(hunt, settings)?;
+
+    // The busiest node is not known yet, but it only changes the order of the outages.
+    let first_node = scenario.members().iter().next().unwrap_or(NodeId(0));
+    let likely = calibration.list_first_trials(&calibration.list_outages(first_node));
+    let mut trial = trials.take(&slow, &likely)?;
     if trial.as_ref().is_some_and(|(run, _)| run.is_too_small) && hunt.settings.load.rate.is_none() {
-        trial = run_calm(CALM_RATES[1])?;
+        trial = trials.take(&fast, &likely)?;
     }
     let Some((run, calm)) = trial else { return Ok(None) };
     let busiest = run.busiest;
@@ -117,22 +146,62 @@ pub(super) fn calibrate(
         return Ok(None);
     }
 
-    let Some(SlowestOutage { pace, opening }) = calibration.find_slowest_outage(busiest)? else {
+    let Some(SlowestOutage { pace, opening }) = calibration.find_slowest_outage(trials, busiest)? else {
         return Ok(None);
     };
-    Plan::new(hunt, &calibration.settings, Measurements { calm, pace, opening }).map(Some)
+    Ok(Some(Measurements { calm, pace, opening }))
 }
 
 impl Calibration<'_> {
-    /// Takes nodes away in turn, unless the interval of the faults is given. Returns `None` if the hunt ends here.
-    fn find_slowest_outage(&self, busiest: NodeId) -> Result<Option<SlowestOutage>, Failure> {
+    /// Returns the nodes to take away, each with its fault. There are none if the interval of the faults is given.
+    fn list_outages(&self, busiest: NodeId) -> Vec<(NodeId, FaultKind)> {
         if self.settings.faults.interval.is_some() {
-            return Ok(Some(SlowestOutage::default()));
+            return Vec::new();
         }
+        list_outages(self.scenario, self.settings.nodes.system_file(), busiest)
+    }
+
+    fn has_peers(&self, node: NodeId) -> bool {
+        match self.settings.nodes.system_file() {
+            Some(file) => file.nodes_of(file.role_of(node), &file.members()).len() > 1,
+            None => self.scenario.nodes > 1,
+        }
+    }
+
+    /// Returns the trials that take a node away, the shorter one first, each with the period of its outage.
+    fn list_trials(&self, node: NodeId, fault: &FaultKind) -> [(Trial, Range<Time>); 2] {
+        let lengths = if self.has_peers(node) { OUTAGES_WITH_PEERS } else { OUTAGES_WITHOUT_PEERS };
+        lengths.map(|OutageSeconds { before, during, after }| {
+            let start = Time::ZERO + self.scenario.warmup + Span::from_secs(before);
+            let outage = Fault { at: start, lasts: Some(Span::from_secs(during)), fault: fault.clone() };
+            let time_limit = Span::from_secs(before + during + after);
+            let rate = (TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(CALM_RATES[0]);
+            (Trial { time_limit, rate, fault: Some(outage) }, start..start + Span::from_secs(during))
+        })
+    }
+
+    /// Returns the shorter trial of each outage.
+    fn list_first_trials(&self, outages: &[(NodeId, FaultKind)]) -> Vec<Trial> {
+        let mut trials = Vec::new();
+        for (node, fault) in outages {
+            let [(shorter, _), _] = self.list_trials(*node, fault);
+            trials.push(shorter);
+        }
+        trials
+    }
+
+    /// Takes nodes away in turn. Returns `None` if the hunt ends here.
+    fn find_slowest_outage(
+        &self,
+        trials: &mut Trials<'_, '_>,
+        busiest: NodeId,
+    ) -> Result<Option<SlowestOutage>, Failure> {
+        let outages = self.list_outages(busiest);
         let mut slowest: Option<SlowestOutage> = None;
-        for (node, fault) in list_outages(&self.scenario, self.settings.nodes.system_file(), busiest) {
+        for (index, (node, fault)) in outages.iter().cloned().enumerate() {
             self.status.show(&format!("measuring how long the system takes to do without {node}"));
-            let Some(trial) = self.try_outage(node, &fault)? else { return Ok(None) };
+            let likely = self.list_first_trials(&outages[index + 1..]);
+            let Some(trial) = self.try_outage(trials, node, &fault, &likely)? else { return Ok(None) };
             if trial.has_new_failure && self.hunt.batch.stop.fail_fast {
                 return Ok(None);
             }
@@ -140,7 +209,7 @@ impl Calibration<'_> {
             // A later node may be a proxy, whose restart says nothing about a failover behind it.
             let is_conclusive = trial.is_noticed && (slowest.is_none() || trial.pace.failover_ns.is_some());
             if slowest.as_ref().is_none_or(|slowest| trial.pace.to_unit() > slowest.pace.to_unit()) {
-                let opening = choose_opening(&self.scenario, node, fault, trial.pace);
+                let opening = choose_opening(self.scenario, node, fault, trial.pace);
                 slowest = Some(SlowestOutage { pace: trial.pace, opening });
             }
             if trial.has_failed || trial.spins || is_conclusive {
@@ -150,24 +219,19 @@ impl Calibration<'_> {
         Ok(Some(slowest.unwrap_or_default()))
     }
 
-    /// Takes a node away for longer and longer, until there is a failover. Returns `None` after a signal.
-    fn try_outage(&self, node: NodeId, fault: &FaultKind) -> Result<Option<OutageTrial>, Failure> {
-        let has_peers = match self.settings.nodes.system_file() {
-            Some(file) => file.nodes_of(file.role_of(node), &file.members()).len() > 1,
-            None => self.scenario.nodes > 1,
-        };
+    /// Takes a node away for longer and longer, until there is a failover. `likely` are the trials that may
+    /// follow. Returns `None` after a signal or the deadline.
+    fn try_outage(
+        &self,
+        trials: &mut Trials<'_, '_>,
+        node: NodeId,
+        fault: &FaultKind,
+        likely: &[Trial],
+    ) -> Result<Option<OutageTrial>, Failure> {
+        let has_peers = self.has_peers(node);
         let mut trial = OutageTrial::default();
-        for OutageSeconds { before, during, after } in
-            if has_peers { OUTAGES_WITH_PEERS } else { OUTAGES_WITHOUT_PEERS }
-        {
-            let start = Time::ZERO + self.scenario.warmup + Span::from_secs(before);
-            let period = start..start + Span::from_secs(during);
-            let outage = Fault { at: start, lasts: Some(Span::from_secs(during)), fault: fault.clone() };
-            let time_limit = Span::from_secs(before + during + after);
-            let rate = (TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(CALM_RATES[0]);
-            let Some((run, log)) = self.run_trial(time_limit, rate, Some(outage))? else {
-                return Ok(None);
-            };
+        for (planned, period) in self.list_trials(node, fault) {
+            let Some((run, log)) = trials.take(&planned, likely)? else { return Ok(None) };
 
             trial.pace = log.measure(node, &period);
             trial.is_noticed |= trial.pace.failover_ns.is_none() || log.has_disturbance(node, &period);
@@ -185,41 +249,6 @@ impl Calibration<'_> {
             }
         }
         Ok(Some(trial))
-    }
-
-    /// Makes a run with one fault at most. Returns `None` after a signal.
-    fn run_trial(
-        &self,
-        time_limit: Span,
-        rate: f64,
-        fault: Option<Fault>,
-    ) -> Result<Option<(MeasuredRun, RequestLog)>, Failure> {
-        let mut settings = self.settings.clone();
-        settings.faults.kinds.clear();
-        settings.load.time_limit = Some(time_limit);
-        settings.load.rate.get_or_insert(rate);
-        if let Some(file) = &mut settings.scenario_file {
-            file.remove_key("operations");
-            file.remove_key("faults");
-        }
-
-        // An upgrade or a fault of --set would be measured, too, and a drawn count may leave out the node.
-        let mut scenario = (self.hunt.load)(&settings)?;
-        scenario.faults = Vec::from_iter(fault);
-        if let Some(system) = &mut scenario.system {
-            system.draws_counts = false;
-        }
-
-        let log = if scenario.faults.is_empty() && settings.nodes.has_client_programs() {
-            RequestLog::with_client_work()
-        } else {
-            RequestLog::default()
-        };
-        let sorter = self.hunt.to_sorter();
-        self.hunt
-            .interrupt
-            .run_interruptible(move || MeasuredRun::of_trial(sorter, &scenario, log))?
-            .transpose()
     }
 }
 

@@ -32,6 +32,7 @@ mod comparison;
 pub(crate) mod determinism;
 pub(crate) mod drawable;
 pub(crate) mod failing_run;
+mod needed_settings;
 pub(crate) mod save;
 pub(crate) mod shrink;
 
@@ -168,7 +169,7 @@ pub(super) struct Examiner<'a> {
     pub(super) progress: ProgressOutput,
     pub(super) interrupt: &'a Interrupt,
     /// Returns the command that repeats a run which could not be saved.
-    pub(super) format_repeat: &'a dyn Fn(&FailedRun) -> String,
+    pub(super) format_repeat: &'a (dyn Fn(&FailedRun) -> String + Sync),
 }
 
 /// The different failures of many runs.

@@ -26,6 +26,7 @@ use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
+use crate::report::node_logs::LogSettings;
 use crate::report::short::describe_progress;
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
@@ -55,6 +56,8 @@ pub(crate) struct Hunt<'a> {
     pub(crate) batch: Batch<'a>,
     /// For shrinking each different failure.
     pub(crate) budget: Budget,
+    /// Where the first run of the calibration is logged.
+    pub(crate) logs: LogSettings,
     /// The folder in which the result is stored.
     pub(crate) folder: Option<&'a Path>,
     /// Returns the command that hunts these seeds again.
@@ -73,7 +76,7 @@ pub(crate) struct EndedHunt {
     pub(crate) first_failure: Option<Drawable>,
     /// The seeds that were run.
     pub(crate) seeds: Range<u64>,
-    /// When the first of them had ended. No deadline stops the calibration or that run.
+    /// When the first of them had ended.
     pub(crate) first_result_at: Option<Instant>,
     /// Remarks for the user, such as why a failure could not be shrunk.
     pub(crate) notes: Vec<String>,
@@ -122,6 +125,7 @@ impl Hunt<'_> {
             }
             journal.save(&run);
             journal.count(run);
+            journal.result.calibration_runs += 1;
         };
         let mut seeds = self.batch.runs.start..self.batch.runs.start;
         if let Some((plan, calibrated)) = calibrate(self, &count_trial)? {
@@ -131,8 +135,7 @@ impl Hunt<'_> {
             let mut batch = self.batch.clone();
             batch.stop.duration =
                 batch.stop.duration.map(|duration| duration.saturating_sub(now() - started_at));
-            let deadline = self.batch.stop.duration.map(|duration| started_at + with_grace(duration));
-            seeds = self.run_seeds(&plan, &batch, deadline, journal)?;
+            seeds = self.run_seeds(&plan, &batch, journal)?;
         }
 
         Ok(self.finish(journal, seeds))
@@ -143,46 +146,33 @@ impl Hunt<'_> {
         &self,
         plan: &Plan,
         batch: &Batch<'_>,
-        deadline: Option<Instant>,
         journal: &Mutex<Journal<'_>>,
     ) -> Result<Range<u64>, Failure> {
         let sorter = self.to_sorter();
         let run_seed = |seed| {
-            let deadline = if seed == batch.runs.start { None } else { deadline };
             let repetition = Repetition::at(seed - batch.runs.start);
-            let run = MeasuredRun::of_seed(sorter, plan, seed, deadline, repetition);
+            let run = MeasuredRun::of_seed(sorter, plan, seed, repetition);
             // Runs are counted in the order of their seeds, so a slow one would delay the file.
-            if let Some(run) = &run
-                && !run.failures.is_empty()
-                && !has_cancelled()
-            {
-                lock(journal).save(run);
+            if !run.failures.is_empty() && !has_cancelled() {
+                lock(journal).save(&run);
             }
             Ok(run)
         };
         let mut seeds = batch.runs.start..batch.runs.start;
-        let mut has_gap = false;
-        let count_run = |run: Option<MeasuredRun>| {
+        let count_run = |run: MeasuredRun| {
             let mut journal = lock(journal);
-            match run {
-                Some(run) if !has_gap => {
-                    seeds.end += 1;
-                    journal.first_result_at.get_or_insert_with(now);
-                    journal.count(run);
-                }
-                Some(_) | None => has_gap = true,
-            }
+            seeds.end += 1;
+            journal.first_result_at.get_or_insert_with(now);
+            journal.count(run);
             Ok(describe_progress(&journal.result.reached))
         };
-        let is_failure = |run: &Option<MeasuredRun>| {
-            run.as_ref().is_some_and(|run| !run.failures.is_empty() || run.diverged.is_some())
-        };
+        let is_failure = |run: &MeasuredRun| !run.failures.is_empty() || run.diverged.is_some();
         let (end, _) = batch.run_with_remarks(run_seed, is_failure, count_run)?;
 
         let mut journal = lock(journal);
         journal.result.seeds.push(format_seeds(&seeds));
         // What later seeds have found depends on the number of threads, and the result of `--fail-fast` must not.
-        if has_gap || end != BatchEnd::Stopped(StopReason::FailFast) {
+        if end != BatchEnd::Stopped(StopReason::FailFast) {
             journal.count_remaining();
         }
         Ok(seeds)

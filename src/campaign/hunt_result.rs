@@ -35,6 +35,9 @@ pub(crate) struct HuntResult {
     pub(crate) seeds: Vec<String>,
     #[serde(flatten)]
     pub(crate) tally: Tally,
+    /// How many runs belong to the calibration, and to no seed. They count only if something went wrong.
+    #[serde(default)]
+    pub(crate) calibration_runs: u64,
     /// How many runs are stress runs that have a verdict.
     #[serde(default)]
     pub(crate) judged_stress_runs: u64,
@@ -130,6 +133,7 @@ pub(crate) enum Obstacle {
     Interrupted,
     MissingShards,
     EndlessComputation,
+    TooLittleTime,
     UnknownVerdicts,
     OnlyKnownFailures,
     OnlyStressRuns,
@@ -238,6 +242,7 @@ impl HuntResult {
         self.shards.extend(other.shards);
         self.seeds.extend(other.seeds);
         self.tally.merge(other.tally);
+        self.calibration_runs += other.calibration_runs;
         self.judged_stress_runs += other.judged_stress_runs;
         self.judged_fault_runs += other.judged_fault_runs;
         self.system = self.system.take().or(other.system);
@@ -267,6 +272,11 @@ impl HuntResult {
             Some(Obstacle::MissingShards)
         } else if self.spins {
             Some(Obstacle::EndlessComputation)
+        } else if self.tally.runs == self.calibration_runs
+            && self.tally.unknown == 0
+            && self.tally.known.unjudged_runs == 0
+        {
+            Some(Obstacle::TooLittleTime)
         } else if of_runs == Verdict::Unknown {
             Some(Obstacle::UnknownVerdicts)
         } else if (self.tally.known.unjudged_runs > 0 && self.judged_fault_runs == 0)

@@ -4,8 +4,6 @@ use std::time::{Duration, Instant};
 
 /// Minimum time between two updates of the line.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
-/// Minimum time between two lines in a log.
-const LOG_INTERVAL: Duration = Duration::from_secs(15);
 
 /// The destination of lines of progress.
 #[derive(Clone, Copy, Debug)]
@@ -13,7 +11,7 @@ pub(crate) enum ProgressOutput {
     Silent,
     /// A terminal, on which each line replaces the one before.
     InPlace(fn(&str)),
-    /// A log, which gets only an occasional count of runs.
+    /// A log, which gets the latest line now and then.
     Log(fn(&str)),
 }
 
@@ -65,22 +63,23 @@ impl ProgressBar {
         };
         if time_limit.is_some() {
             bar.line.show(&bar.format_line(already_done, None, Duration::ZERO));
+        } else if let Some(total) = total
+            && matches!(output, ProgressOutput::Log(_))
+        {
+            bar.line.show(&format!("{already_done} of {total} {unit}"));
         }
         bar
     }
 
-    /// Redraws the line, at most once per [`REDRAW_INTERVAL`], or logs it.
+    /// Redraws the line, at most once per [`REDRAW_INTERVAL`].
     pub(crate) fn show(&mut self, done: u64, failures: Option<u64>) {
-        let (interval, write) = match self.line.output {
-            ProgressOutput::Silent => return,
-            ProgressOutput::InPlace(write) => (REDRAW_INTERVAL, write),
-            ProgressOutput::Log(write) => (LOG_INTERVAL, write),
-        };
+        if matches!(self.line.output, ProgressOutput::Silent) {
+            return;
+        }
         let elapsed = now() - self.started_at;
-        if elapsed - self.last_redraw >= interval {
+        if elapsed - self.last_redraw >= REDRAW_INTERVAL {
             self.last_redraw = elapsed;
-            let text = self.format_line(done, failures, elapsed);
-            write(&text);
+            self.line.show(&self.format_line(done, failures, elapsed));
         }
     }
 
@@ -113,7 +112,7 @@ impl StatusLine {
     }
 
     pub(crate) fn show(&self, text: &str) {
-        if let ProgressOutput::InPlace(write) = self.output {
+        if let ProgressOutput::InPlace(write) | ProgressOutput::Log(write) = self.output {
             write(text);
         }
     }
@@ -131,7 +130,7 @@ pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
-fn format_seconds(seconds: f64) -> String {
+pub(crate) fn format_seconds(seconds: f64) -> String {
     match seconds.ceil() as u64 {
         seconds @ 0..60 => format!("{seconds} s"),
         seconds @ 60..3_600 => format!("{} min {} s", seconds / 60, seconds % 60),

@@ -4,8 +4,11 @@
 //! that shorter range. The first failure does not depend on the number of threads; how many seeds fit into a time does.
 
 use std::ops::{ControlFlow, Range};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+use rumormill_core::internal::with_abandonment;
 
 use super::progress::{ProgressBar, ProgressOutput, now};
 use crate::base::thread_pool::{core_count, run_in_order};
@@ -18,6 +21,14 @@ pub(crate) struct EarlyStop {
     pub(crate) fail_fast: bool,
     /// The real time after which no further seed begins.
     pub(crate) duration: Option<Duration>,
+}
+
+/// The times at which runs of programs are abandoned.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Deadlines {
+    /// For the runs without which there is no result.
+    pub(crate) first_runs: Option<Instant>,
+    pub(crate) later_runs: Option<Instant>,
 }
 
 /// Returns the seeds of `--for` without `--seeds`.
@@ -38,6 +49,9 @@ pub(crate) struct Batch<'a> {
     pub(crate) runs_per_seed: u64,
     pub(crate) jobs: Option<usize>,
     pub(crate) stop: EarlyStop,
+    /// With these, runs of programs are abandoned: at their deadline, or when an earlier seed has ended the
+    /// batch. Without them, every run that has begun is finished.
+    pub(crate) abandonment: Option<Deadlines>,
     /// No run starts once this flag is set.
     pub(crate) interrupt: &'a AtomicBool,
     /// What the progress line counts, such as "seeds".
@@ -76,6 +90,7 @@ impl<'a> Batch<'a> {
             runs_per_seed: 1,
             jobs,
             stop,
+            abandonment: None,
             interrupt,
             unit: "seeds",
             stored: (0, 0),
@@ -85,7 +100,7 @@ impl<'a> Batch<'a> {
 
     /// Makes the runs in parallel, and passes their results to `on_result` in order. Returns why it has ended, and the number of results.
     ///
-    /// Runs that have begun are finished, also after the time of `--for`. The first seed is always run.
+    /// The first seed always begins, even after the time of `--for`.
     pub(crate) fn run<T: Send>(
         &self,
         run: impl Fn(u64) -> Result<T, Failure> + Sync,
@@ -106,14 +121,24 @@ impl<'a> Batch<'a> {
         let first = self.runs.start;
         let deadline = stop.duration.map(|duration| now() + duration);
         // A worker lowers this as soon as it sees a failure. When a result is delivered, all earlier runs have had their say.
-        let end = AtomicU64::new(self.runs.end);
+        let end = Arc::new(AtomicU64::new(self.runs.end));
         let may_start = |number: &u64| {
             let begins_later_seed = *number > first && (number - first).is_multiple_of(runs_per_seed);
             let is_late = begins_later_seed && deadline.is_some_and(|deadline| now() >= deadline);
             !is_late && *number < end.load(Ordering::Relaxed) && !interrupt.load(Ordering::Relaxed)
         };
         let make_run = |(): &mut (), number: u64| {
-            let result = run(number);
+            let result = match self.abandonment {
+                None => run(number),
+                Some(Deadlines { first_runs, later_runs }) => {
+                    let abandon_at = if number - first < runs_per_seed { first_runs } else { later_runs };
+                    let end = Arc::clone(&end);
+                    let is_unwanted = move || {
+                        number >= end.load(Ordering::Relaxed) || abandon_at.is_some_and(|at| now() >= at)
+                    };
+                    with_abandonment(is_unwanted, || run(number))?
+                }
+            };
             if stop.fail_fast && result.as_ref().is_ok_and(&is_failure) {
                 let rest_of_seed = runs_per_seed - (number - first) % runs_per_seed;
                 end.fetch_min(number.saturating_add(rest_of_seed), Ordering::Relaxed);
@@ -140,7 +165,7 @@ impl<'a> Batch<'a> {
         run_in_order(self.runs.clone().take_while(may_start), &mut workers, make_run, deliver).transpose()?;
         let cause = match first + count {
             next if next == self.runs.end => BatchEnd::Complete,
-            next if next == end.into_inner() => BatchEnd::Stopped(StopReason::FailFast),
+            next if next == end.load(Ordering::Relaxed) => BatchEnd::Stopped(StopReason::FailFast),
             _ if interrupt.load(Ordering::Relaxed) => BatchEnd::Interrupted,
             _ => BatchEnd::Stopped(StopReason::For),
         };
@@ -177,6 +202,23 @@ mod tests {
             let result = run_batch(EarlyStop { fail_fast: true, duration: None }, jobs);
             assert_eq!(result, (BatchEnd::Stopped(StopReason::FailFast), (0..15).collect()));
         }
+    }
+
+    #[test]
+    fn runs_after_the_first_failure_are_abandoned() {
+        let stop = EarlyStop { fail_fast: true, duration: None };
+        let batch = Batch::of_seeds(0..10, Some(3), stop, &NO_INTERRUPT);
+        let all_have_begun = std::sync::Barrier::new(3);
+        let run = |number| {
+            all_have_begun.wait();
+            while number > 0 && !rumormill_core::internal::check_abandonment() {
+                std::thread::yield_now();
+            }
+            Ok(number)
+        };
+        let result =
+            Batch { abandonment: Some(Deadlines::default()), ..batch }.run(run, |_| true, |_| Ok(()));
+        assert_eq!(result.unwrap(), (BatchEnd::Stopped(StopReason::FailFast), 1));
     }
 
     #[test]

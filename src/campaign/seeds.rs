@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::findings::shrink::ScenarioRun;
 use super::known::{SortedRun, Sorter};
 use super::progress::now;
-use super::runner::{Batch, BatchEnd};
+use super::runner::{Batch, BatchEnd, Deadlines};
 use super::subject::require_start;
 use super::tally::{RunOutcome, SeedResults};
 use crate::failure::Failure;
@@ -87,6 +87,7 @@ pub(crate) fn count_seeds<T: Send>(
 
     let mut results = SeedResults::default();
     let mut example = None;
+    let batch = Batch { abandonment: Some(Deadlines::default()), ..batch.clone() };
     let (end, _) = batch.run(run, is_failure, |seed| {
         let Some(seed) = seed else { return Ok(()) };
         on_seed(&seed);

@@ -83,7 +83,7 @@ pub(super) fn command_for_part(subject: Subject, seeds: &Range<u64>) -> String {
 
 /// Returns this process's command line for a further hunt, which begins at `first`.
 pub(super) fn command_from_seed(first: u64, duration: Duration) -> String {
-    let mut words = command_without(&["--seeds", "--seed", "--for", "--jobs", "--shard", "--out"]);
+    let mut words = command_without(&["--seeds", "--seed", "--for", "--shard", "--out"]);
     let duration = Span::from_millis(duration.as_millis() as u64);
     words.insert(find_dashes(&words), format!("--seed {first} --for {duration}"));
     words.join(" ")

@@ -13,6 +13,7 @@ use super::determinism_check::NOT_DETERMINISTIC;
 use super::early_stop::StopArgs;
 use super::experiment::{command_for_part, command_from_seed, optimised_command};
 use super::load::{self, Overrides, RANDOM_SEED};
+use super::log_options::LogArgs;
 use super::program::ExternalProgramArgs;
 use super::progress::progress_output;
 use super::settings::{ScenarioArgs, load_settings};
@@ -25,11 +26,12 @@ use crate::campaign::hunt::{EndedHunt, Hunt, with_grace};
 use crate::campaign::hunt_result::{HuntResult, Obstacle};
 use crate::campaign::plan::kinds;
 use crate::campaign::progress::{StatusLine, now};
-use crate::campaign::runner::{Batch, is_endless, seeds_from};
+use crate::campaign::runner::{Batch, Deadlines, is_endless, seeds_from};
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::campaign::tally::Cause;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
+use crate::report::node_logs::LogSettings;
 use crate::report::short::{
     describe_cost, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_subject,
     format_hunt,
@@ -99,6 +101,8 @@ pub(super) struct Args {
     json: bool,
     #[command(flatten)]
     ci: CiArgs,
+    #[command(flatten)]
+    logs: LogArgs,
 }
 
 /// Describes the options that have another default than in `test`.
@@ -112,6 +116,7 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
         "time_limit" => arg.help("How long clients send requests in each run (default: 5 to 20 times --nemesis-interval, short runs first)"),
         "rate" => arg.help("Requests per second. Unless the system file sets it, the hunt picks a rate that gives a typical run about 100 requests for servers, and 150 to 600 for nodes"),
         "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each different failure"),
+        "logs" => arg.help("Write what the nodes log into this folder, with a subfolder for the first run without faults and one for each different failure"),
         "system" => arg.conflicts_with_all(["protocol", "node_count"]),
         "bin" => arg.conflicts_with("protocol").help("Run this program as every node. This needs --virtual. Its arguments come after --"),
         _ => arg,
@@ -173,9 +178,17 @@ fn run_hunt(
     let interrupt = &Interrupt::install()?;
     let duration = args.stop.duration.unwrap_or(DEFAULT_DURATION);
     let mut stop = args.stop;
+    let mut deadlines = Deadlines::default();
     if is_endless(&seeds) || stop.duration.is_some() {
-        stop.duration = Some(extend_in_tests(duration).saturating_sub(now() - started_at));
+        let duration = extend_in_tests(duration);
+        deadlines.later_runs = Some(started_at + with_grace(duration));
+        // Only a time that the user has chosen may leave a hunt without a result. With 0s it makes one run.
+        if subject.program.is_some() && stop.duration.is_some() && !duration.is_zero() {
+            deadlines.first_runs = deadlines.later_runs;
+        }
+        stop.duration = Some(duration.saturating_sub(now() - started_at));
     }
+    let logs = args.logs.to_settings()?;
     let abandon = |result: &HuntResult| abandon(args, &loaded.scenario.name, result, terminal, interrupt);
     let hunt = Hunt {
         subject,
@@ -183,8 +196,13 @@ fn run_hunt(
         settings,
         named_kinds,
         load: &|settings| Ok(load(settings)?.scenario),
-        batch: Batch { unit: "runs", ..stop.to_batch(seeds, args.jobs, interrupt.flag()) },
+        batch: Batch {
+            unit: "runs",
+            abandonment: Some(deadlines),
+            ..stop.to_batch(seeds, args.jobs, interrupt.flag())
+        },
         budget: args.budget,
+        logs: logs.with_label("no faults", "no-faults"),
         folder: args.out.as_deref(),
         format_repeat: &|seeds| command_for_part(subject, seeds),
         announce: &announce,
@@ -197,9 +215,21 @@ fn run_hunt(
         print_note(note);
     }
     let mut commands = Vec::new();
-    let needed = first_result_at.map_or(Duration::ZERO, |at| at - started_at);
-    if stop.duration.is_some() && !duration.is_zero() && needed > with_grace(duration) {
-        let text = describe_overrun(needed);
+    let is_cut_short = result.find_obstacle() == Some(Obstacle::TooLittleTime);
+    let needed = first_result_at.or(is_cut_short.then(now)).map_or(Duration::ZERO, |at| at - started_at);
+    let mut next_duration = duration;
+    if is_cut_short || (stop.duration.is_some() && !duration.is_zero() && needed > with_grace(duration)) {
+        let seconds = needed.as_secs() + 1;
+        next_duration = Duration::from_secs(seconds * FIRST_RESULTS_PER_HUNT);
+        let took = if is_cut_short {
+            format!("takes more than {} s", needed.as_secs())
+        } else {
+            format!("took {seconds} s")
+        };
+        let text = format!(
+            "--for is too short for this system: measuring it and making one run {took}. To try every kind of fault, use at least --for {}s",
+            next_duration.as_secs()
+        );
         if args.json {
             print_note(&format!("warning: {text}"));
         }
@@ -217,9 +247,13 @@ fn run_hunt(
     }
     if !seeds.is_empty() {
         commands.push(Row::command("repeat", &command_for_part(subject, &seeds)));
-        if result.failures.is_empty() && result.not_deterministic.is_none() {
-            commands.push(Row::command("go on", &command_from_seed(seeds.end, duration)));
-        }
+    }
+    if (is_cut_short || !seeds.is_empty()) && result.failures.is_empty() && result.not_deterministic.is_none()
+    {
+        commands.push(Row::command("go on", &command_from_seed(seeds.end, next_duration)));
+    }
+    if !interrupt.is_set() {
+        log_failures(protocols, &result, &logs);
     }
     add_cases(&result, suite);
     let drawn =
@@ -271,13 +305,19 @@ fn to_exit_code(result: &HuntResult) -> u8 {
     crate::report::exit_code(result.verdict())
 }
 
-/// Says how long a hunt needs, if its calibration and its first run have taken this long.
-fn describe_overrun(needed: Duration) -> String {
-    let seconds = needed.as_secs() + 1;
-    format!(
-        "--for is too short for this system: measuring it and making one run took {seconds} s. To try every kind of fault, use about --for {}s",
-        seconds * FIRST_RESULTS_PER_HUNT
-    )
+/// Runs the file of each failure once more to log it, if anything is logged.
+fn log_failures(protocols: &Protocols, result: &HuntResult, logs: &LogSettings) {
+    if logs.is_empty() {
+        return;
+    }
+    for (number, finding) in (1..).zip(&result.failures) {
+        let Some(file) = &finding.file else { continue };
+        let logs = logs.with_label(&format!("failure {number}"), &format!("failure-{number}"));
+        match load_to_run(protocols, &from_os(file.as_os_str()), &Overrides::default()) {
+            Ok(loaded) => logs.log_run(loaded.protocol(), &loaded.scenario),
+            Err(failure) => print_note(&format!("warning: failure {number} is not logged: {}", failure.text)),
+        }
+    }
 }
 
 /// Returns whether a `--set` needs the nemesis that the hunt adds. All others change a scenario file when it is read.

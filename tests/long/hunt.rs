@@ -129,7 +129,9 @@ fn a_right_protocol_passes_and_the_same_seeds_repeat_the_hunt() {
     let hunt = "hunt -w lin-kv --node-count 3 --jobs 2";
     let output = run(&workspace, &format!("{hunt} --seeds 0..8"));
     assert_says(&output, 0, &["no failure in", "that took effect", "the others served"]);
-    assert_eq!(workspace.shell(&format!("{} --jobs 1", output.row("repeat"))).stdout, output.stdout);
+    // Only the command that goes on names the jobs.
+    let repeated = workspace.shell(&format!("{} --jobs 1", output.row("repeat")));
+    assert_eq!(repeated.stdout.replace("--jobs 1", "--jobs 2"), output.stdout);
 
     // However many runs fit into that time, the printed command repeats just those.
     let timed = run(&workspace, &format!("{hunt} --for 0.1s"));

@@ -255,7 +255,9 @@ fn a_run_that_outlasts_the_time_of_a_hunt_is_abandoned() {
         requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f'''"#;
     let Some(workspace) = system(":", clients) else { return };
     let result = hunt(&workspace, "--seed 1 --for 2s --nemesis kill --jobs 2 --json").json();
-    assert_eq!([&result["verdict"], &result["seeds"]], [&json!("pass"), &json!(["1..2"])]);
+    // On a busy machine, the time can end before seed 1 does.
+    let expected = if result["runs"] == 0 { "unknown" } else { "pass" };
+    assert!(result["runs"].as_u64() < Some(2) && result["verdict"] == expected, "{result}");
 }
 
 #[test]

@@ -221,7 +221,7 @@ fn a_known_failure_gets_no_advice_on_settle_and_its_calibration_counts_once() {
         let output = hunt(&workspace, "never-well", &options);
         assert!(output.code == 0 && !output.contains("still failed"), "{output:?}");
     }
-    assert_says(&run(&workspace, "merge part-1 part-2 --out whole"), 0, &["no new failure in 5 runs"]);
+    assert_says(&run(&workspace, "merge part-1 part-2 --out whole"), 0, &["in 4 runs and 1 calibration run"]);
     let output = test_crash(&workspace, "never-well", "");
     assert!(output.code == 0 && !output.contains("still failed"), "{output:?}");
 }

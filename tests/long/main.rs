@@ -17,6 +17,8 @@
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod broken_systems;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod busy_jobs;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod campaigns;
 mod ci;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -9,6 +9,7 @@ use crate::scenario::document::{Document, ScenarioError};
 use crate::sim::Observer;
 use crate::watch::lost_values::LostValueTraces;
 
+pub(crate) mod abandonment;
 mod assertions;
 pub mod cluster;
 pub(crate) mod determinism;
@@ -17,6 +18,7 @@ pub(crate) mod explicit;
 pub mod explore;
 pub(crate) mod fault_effects;
 mod figures;
+pub(crate) mod lookahead;
 pub(crate) mod neighbours;
 mod panics;
 pub(crate) mod recovery;

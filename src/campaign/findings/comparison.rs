@@ -3,10 +3,12 @@
 //! It has if its symptom goes away without the finding's faults. If the finding needs no fault, the symptom
 //! must stay without any.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use super::budget::Budget;
 use super::{Examiner, FailedRun};
+use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::hunt_result::Finding;
 use crate::campaign::needs::Control;
 use crate::campaign::progress::{StatusLine, now};
@@ -65,10 +67,21 @@ impl Examiner<'_> {
         let mut untested = Vec::new();
         let mut has_same = false;
         let mut has_different = false;
-        for (count, run) in (0..).zip(candidates) {
-            // Without a search, a finding makes no claim about its faults that could be tested.
-            let is_due = (is_searched || !needs_faults) && self.has_time(count, now() - started_at);
+        // Without a search, a finding makes no claim about its faults that could be tested.
+        let is_testable = is_searched || !needs_faults;
+        let compare = |(): &mut (), (count, run): (u64, FailedRun)| {
+            let is_due = is_testable && self.has_time(count, now() - started_at);
             let comparison = if is_due { self.compare(&run, finding) } else { Comparison::Untested };
+            Some((run, comparison))
+        };
+        let mut compared = Vec::new();
+        let workers = &mut vec![(); self.limits.jobs.unwrap_or_else(core_count).max(1)];
+        run_in_order((0..).zip(candidates), workers, compare, |result| {
+            compared.push(result);
+            ControlFlow::<()>::Continue(())
+        });
+
+        for (run, comparison) in compared {
             match comparison {
                 Comparison::Same => {
                     has_same = true;

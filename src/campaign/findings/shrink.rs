@@ -1,6 +1,7 @@
 //! The search for a smaller failure: keeps it within its budget, checks the smallest scenario and writes it. It prints no result.
 
 use std::cell::Cell;
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -10,10 +11,12 @@ use rumormill_core::internal::{
 
 use super::budget::Budget;
 use super::failing_run::{FailingRun, ObservedRun};
+use super::needed_settings::list_needed_settings;
 use super::save::{format_with_program, with_identity};
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
+use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::progress::{StatusLine, now};
 use crate::campaign::subject::Subject;
 use crate::campaign::tracing::record_events;
@@ -124,7 +127,7 @@ pub(crate) fn search(
 ) -> Result<ShrinkResult, Failure> {
     let FailingRun { subject, progress, .. } = *failing;
     let protocol = subject.protocol;
-    let jobs = limits.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
+    let jobs = limits.jobs.unwrap_or_else(core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
     let mut observed = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
     // A candidate may have further failures. With the identity, its summary begins with this one.
@@ -144,7 +147,7 @@ pub(crate) fn search(
     let mut keep_going = |smallest: &Scenario| {
         let elapsed = now() - started_at.get();
         status.show(&format!(
-            "{} faults, {} operations, {} nodes; {}s; the budget is {}",
+            "shrinking: {} faults, {} operations, {} nodes; {}s; the budget is {}",
             smallest.faults.len(),
             smallest.operations.as_ref().map_or(0, Vec::len),
             smallest.members().present_count(),
@@ -163,20 +166,12 @@ pub(crate) fn search(
         packet_reader: Some(crate::packets::new_reader),
     };
     let mut shrunk = search.run(explicit, before, &mut keep_going);
-    // The result is much cheaper to check for determinism than the original.
-    if is_unchecked {
-        match &shrunk {
-            Ok(result) if result.summary.digest == before.digest => {}
-            Ok(result) => is_repeatable = !interrupt.is_set() && is_repeated(protocol, result),
-            Err(SearchError::NotDeterministic(_)) => {
-                is_repeatable = false;
-                started_at.set(now());
-                shrunk = Search { is_repeatable, ..search }.run(explicit, before, &mut keep_going);
-            }
-            Err(SearchError::NoFailure | SearchError::Unreadable(_)) => {}
-        }
+    if is_unchecked && matches!(shrunk, Err(SearchError::NotDeterministic(_))) {
+        is_repeatable = false;
+        started_at.set(now());
+        shrunk = Search { is_repeatable, ..search }.run(explicit, before, &mut keep_going);
     }
-    drop(status);
+    status.show("explaining the smallest run");
     let Shrunk { scenario, summary: after, timeline, fingerprint, end, position, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
     let end = match end {
@@ -186,23 +181,44 @@ pub(crate) fn search(
     };
     let mut smallest = with_identity(note_origin(&scenario, failing, &fingerprint), &after);
     smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
+
+    let mut timeline = timeline;
+    let mut needs = Vec::new();
+    // The result is much cheaper to check for determinism than the original.
+    let must_repeat = is_unchecked && is_repeatable && after.digest != before.digest;
+    let repeat = || {
+        if must_repeat {
+            is_repeatable = !interrupt.is_set() && protocol.run(&scenario, None, None).digest == after.digest;
+        }
+    };
+    let complete_timeline = || {
+        // A long run, which a stopped search may leave, is recorded again near its failure.
+        if !timeline.is_complete()
+            && let Some(focused) = record_events(protocol, &smallest, &after)
+        {
+            timeline = focused;
+        }
+        if !interrupt.is_set() {
+            add_neighbours(protocol, &smallest, &after, &mut timeline);
+        }
+    };
+    let list_needs = || {
+        if !interrupt.is_set() {
+            needs = list_needed_variation(protocol, &smallest, &after);
+            needs.extend(list_needed_settings(protocol, &smallest, &after, end));
+        }
+    };
+    let threads = if subject.program.is_some() { jobs } else { 1 };
+    run_side_by_side(threads, vec![Box::new(complete_timeline), Box::new(repeat), Box::new(list_needs)]);
+    drop(status);
     if is_repeatable {
         smallest.expect.pin(after.digest.to_string());
     }
-    // A long run, which a stopped search may leave, is recorded again near its failure.
-    let focused = (!timeline.is_complete()).then(|| record_events(protocol, &smallest, &after));
-    let mut timeline = focused.flatten().unwrap_or(timeline);
-    if !interrupt.is_set() {
-        add_neighbours(protocol, &smallest, &after, &mut timeline);
-    }
+
     let file = shell_word(&from_os(path.as_os_str()));
     let mut result = ShrinkResult {
         subject,
-        needs: if interrupt.is_set() {
-            Vec::new()
-        } else {
-            list_needed_variation(protocol, &smallest, &after)
-        },
+        needs,
         rerun_command: run_command(protocol, &smallest, &file),
         program_options: protocol.arguments().to_owned(),
         continue_command: (end != SearchEnd::Finished)
@@ -221,9 +237,13 @@ pub(crate) fn search(
     Ok(result)
 }
 
-/// Returns whether another run of the result has the same digest.
-fn is_repeated(protocol: &dyn Protocol, result: &Shrunk) -> bool {
-    protocol.run(&result.scenario, None, None).digest == result.summary.digest
+/// Does the tasks on up to `jobs` threads.
+fn run_side_by_side(jobs: usize, tasks: Vec<Box<dyn FnOnce() + Send + '_>>) {
+    let run = |(): &mut (), task: Box<dyn FnOnce() + Send + '_>| {
+        task();
+        Some(())
+    };
+    run_in_order(tasks.into_iter(), &mut vec![(); jobs.max(1)], run, ControlFlow::<()>::Continue);
 }
 
 /// Returns the command that shrinks a file further, with five times the budget. `file` is quoted for a shell.

@@ -1,11 +1,9 @@
 //! One run of a hunt, with the observers that count what it reaches and write out its scenario.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, Steering, WarningTopic};
 
-use super::deadline::Deadline;
 use super::repetition::Repetition;
 use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
@@ -49,20 +47,11 @@ pub(crate) struct MeasuredRun {
 
 impl MeasuredRun {
     /// Runs a seed. A server that does not start fails it, because it has met a drawn setting or count that breaks it.
-    ///
-    /// Returns `None` if the run was still under way at the deadline.
-    pub(super) fn of_seed(
-        sorter: Sorter,
-        plan: &Plan,
-        seed: u64,
-        deadline: Option<Instant>,
-        repetition: Repetition,
-    ) -> Option<MeasuredRun> {
+    pub(super) fn of_seed(sorter: Sorter, plan: &Plan, seed: u64, repetition: Repetition) -> MeasuredRun {
         let subject = sorter.subject;
-        let deadline = Arc::new(Deadline::new(deadline));
         let name = format!("seed {seed}");
         let make = |planned| match subject.program {
-            Some(_) => measure(sorter, &planned, Arc::clone(&deadline), None, &name).0,
+            Some(_) => measure(sorter, &planned, None, &name).0,
             None => measure_rust_nodes(sorter, &planned, repetition, &name),
         };
         let mut run = make(plan.to_run(subject.protocol, seed));
@@ -85,7 +74,7 @@ impl MeasuredRun {
             run.reach.requests = 0;
             run.reach.served = 0;
         }
-        (!deadline.has_ended_run()).then_some(run)
+        run
     }
 
     /// Makes a run of the calibration. A server that does not start is an error.
@@ -95,13 +84,8 @@ impl MeasuredRun {
         mut log: RequestLog,
     ) -> Result<(MeasuredRun, RequestLog), Failure> {
         let subject = sorter.subject;
-        let (mut run, summary) = measure(
-            sorter,
-            &PlannedRun::new(scenario.clone()),
-            Arc::default(),
-            Some(&mut log),
-            "calibration",
-        );
+        let (mut run, summary) =
+            measure(sorter, &PlannedRun::new(scenario.clone()), Some(&mut log), "calibration");
         require_start(&summary)?;
         if subject.program.is_none() && run.has_failed {
             run.repeat(subject, scenario, &summary);
@@ -184,7 +168,7 @@ fn measure_rust_nodes(
 ) -> MeasuredRun {
     let scenario = &planned.scenario;
     let subject = sorter.subject;
-    let measure_in_full = || measure(sorter, planned, Arc::default(), None, name);
+    let measure_in_full = || measure(sorter, planned, None, name);
     if repetition == Repetition::Always {
         let (mut run, summary) = measure_in_full();
         run.repeat(subject, scenario, &summary);
@@ -214,17 +198,12 @@ fn measure_rust_nodes(
 fn measure(
     sorter: Sorter,
     planned: &PlannedRun,
-    deadline: Arc<Deadline>,
     log: Option<&mut RequestLog>,
     name: &str,
 ) -> (MeasuredRun, Summary) {
     let PlannedRun { ref scenario, max_restarts, ref driver, .. } = *planned;
     let subject = sorter.subject;
-    let steering = Steering {
-        max_restarts,
-        driver: driver.as_ref().map(Driver::to_shared),
-        is_abandoned: Some(Arc::new(move || deadline.check())),
-    };
+    let steering = Steering { max_restarts, driver: driver.as_ref().map(Driver::to_shared) };
 
     let mut recorder = ExplicitRecorder::new(subject.protocol, scenario);
     let mut counter = new_counter(scenario);

@@ -63,7 +63,6 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
         servers.readiness.stage == Stage::Running
             || servers.site.run.first_violation().is_some()
             || cancellation.check().is_some()
-            || servers.site.run.check_abandonment().is_some()
     });
     let setup = lock(servers).end_boot(sim.now().since(Time::ZERO), setup);
     (setup, cancellation.check().or(problem))

@@ -61,8 +61,12 @@ impl Preparer<'_> {
             .export_variables(self.deployment.first_node(self.deployment.served_role()));
         let command = format!("{} {seed} {count}", command.trim_end());
         let incarnation = Incarnation { seed, start_date, ..Incarnation::first(SPARE_HOST) };
+        let cancellation = Cancellation::new();
         let lines =
             self.run("clients.requests", &variables, &command, incarnation).map(|(end, _)| end.stdout);
+        if cancellation.check().is_some() {
+            return lines;
+        }
         let mut kept = lock(kept);
         if kept.len() == MAX_KEPT_LISTS {
             kept.shift_remove_index(0);
@@ -87,10 +91,14 @@ impl Preparer<'_> {
                 if disks.has_data(node) { Ok(disks) } else { Err(PreparationError { text, quote: None }) }
             };
             // Other runs wait meanwhile, since they need the same disk.
-            let prepared = lock(&self.pool.preparations.disks)
-                .entry((node, scenario.members().iter().collect(), start_date))
-                .or_insert_with(prepare)
-                .clone();
+            let cancellation = Cancellation::new();
+            let mut known = lock(&self.pool.preparations.disks);
+            let key = (node, Vec::from_iter(scenario.members().iter()), start_date);
+            let prepared = known.entry(key.clone()).or_insert_with(prepare).clone();
+            if prepared.is_err() && cancellation.check().is_some() {
+                known.shift_remove(&key);
+            }
+            drop(known);
             disks.begin_with_data_of(node, &prepared?);
         }
         Ok(())

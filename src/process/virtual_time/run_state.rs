@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use rumormill_core::internal::{LineKind, LogQueue, LogSink, ProblemKind, ProgramIncidents, log_queue};
+use rumormill_core::internal::{LineKind, LogQueue, LogSink, ProgramIncidents, log_queue};
 use rumormill_linux::message_bytes;
 use rustix::io::Errno;
 
@@ -64,8 +64,6 @@ pub(crate) struct RunState {
     /// The processor that the simulator and its programs share until the end of the run.
     pub(crate) processor: Option<PinnedCpu>,
     pub(crate) inspection: Option<Inspection>,
-    /// Returns whether the search that has begun the run no longer waits for it.
-    pub(super) is_abandoned: Option<Arc<dyn Fn() -> bool + Send + Sync>>,
 }
 
 /// How often a node has started, and how far its latest startup has progressed.
@@ -99,13 +97,6 @@ impl RunState {
         self.client_timeout = None;
     }
 
-    /// Returns the reason to stop a run that is no longer awaited.
-    pub(crate) fn check_abandonment(&self) -> Option<Problem> {
-        let is_abandoned = self.is_abandoned.as_ref()?;
-        is_abandoned()
-            .then(|| Problem::new(ProblemKind::Interrupted, "the time of the search is over".to_owned()))
-    }
-
     pub(super) fn new(
         system: &'static System,
         judge: &'static dyn ErasedWorkload,
@@ -136,7 +127,6 @@ impl RunState {
             sent_bytes: 0,
             processor: PinnedCpu::pin(),
             inspection: None,
-            is_abandoned: None,
         }
     }
 

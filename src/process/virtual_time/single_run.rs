@@ -140,7 +140,6 @@ impl Guard {
             .or_else(|| self.storm_limit.check(sim, sent_bytes))
             .or_else(|| self.state.lock().find_reason_to_stop(sim.now()))
             .or_else(|| inspected_run::find_end(&self.state, sim.now()))
-            .or_else(|| self.state.lock().run().check_abandonment())
     }
 }
 
@@ -206,10 +205,7 @@ impl SingleRun<'_> {
         own_state: &SharedRunState,
         action: &dyn Fn(&dyn Examine, &EndedRun<'_>, &mut Cluster<'_>) -> T,
     ) -> Option<T> {
-        let is_abandoned = self.extras.steering.and_then(|steering| steering.is_abandoned.clone());
-        let steering = Steering { is_abandoned, ..Steering::default() };
-        let extras =
-            Extras { steering: Some(&steering), baseline: self.extras.baseline, ..Extras::default() };
+        let extras = Extras { baseline: self.extras.baseline, ..Extras::default() };
         let other = SingleRun { scenario, extras, ..*self };
         let (mut sim, mut run) = other.simulate(other.begin(), None, None);
 
@@ -264,7 +260,6 @@ impl SingleRun<'_> {
         let mut run = RunState::new(system, judge, &setup, self.spawn_mode, self.extras.log.cloned());
         run.inspection = pool.replace_inspection(None);
         run.baseline = self.extras.baseline.cloned().unwrap_or_default();
-        run.is_abandoned = steering.is_abandoned;
         if reactor.is_some() || steering.driver.is_some() {
             run.expect_delays();
         }

@@ -28,7 +28,7 @@ pub(crate) fn format_hunt(
     commands: Vec<Row>,
 ) -> String {
     let mut screen = Screen::new(terminal);
-    let runs = format_count(result.tally.runs, "run");
+    let runs = describe_runs(result);
     let known = &result.tally.known;
     let new = if known.runs > 0 { "new " } else { "" };
     let outcome = match result.failures.len() {
@@ -79,6 +79,19 @@ pub(crate) fn format_hunt(
     screen.finish()
 }
 
+/// Returns words such as "10 runs and 1 calibration run".
+fn describe_runs(result: &HuntResult) -> String {
+    let of_seeds = result.tally.runs.saturating_sub(result.calibration_runs);
+    if of_seeds == 0 || result.calibration_runs == 0 {
+        return format_count(result.tally.runs, "run");
+    }
+    format!(
+        "{} and {}",
+        format_count(of_seeds, "run"),
+        format_count(result.calibration_runs, "calibration run")
+    )
+}
+
 fn add_divergence(screen: &mut Screen, Divergence { seed, difference, rerun }: &Divergence) {
     screen.blank();
     screen.paragraph(
@@ -114,6 +127,7 @@ pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
         Obstacle::Interrupted => "the hunt was interrupted",
         Obstacle::MissingShards => "shards are missing",
         Obstacle::EndlessComputation => "a server computed without end, so it polls or hangs",
+        Obstacle::TooLittleTime => "the time was over before the first seed had been run",
         Obstacle::UnknownVerdicts if unknown == runs => "no run had a verdict",
         Obstacle::UnknownVerdicts => {
             &format!("{unknown} of {runs} runs had no verdict, and a pass allows one in a hundred")

@@ -18,12 +18,30 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::thread_pool::run_in_order;
 use crate::base::value::Value;
 use crate::run::explicit::ExplicitScenario;
+use crate::run::lookahead::{Lookahead, with_lookahead};
 use crate::run::{Protocol, Summary, read, run_with_stories};
 use crate::scenario::Scenario;
 use crate::scenario::document::ScenarioError;
 use crate::sim::Digest;
 use crate::watch::packets::NewPacketReader;
 use crate::watch::selection::Timeline;
+
+/// Number of further candidates of a program that may run ahead, however short the streak of decisions is.
+/// A wrong guess costs no time, because its run is abandoned.
+const PROGRAM_HEAD_START: usize = 6;
+
+/// A candidate with its key, which alone is compared.
+#[derive(Clone)]
+struct KeyedCandidate(u64, Scenario);
+
+impl PartialEq for KeyedCandidate {
+    fn eq(&self, other: &KeyedCandidate) -> bool {
+        self.0 == other.0
+    }
+}
+
+/// The runs of a program's candidates.
+type RunningCandidates<'scope, 'env> = Lookahead<'scope, 'env, KeyedCandidate, Option<Option<Failed>>>;
 
 /// The settings of a search for the smallest scenario that fails like a given one.
 #[derive(Clone, Copy)]
@@ -90,7 +108,8 @@ impl<'a> Search<'a> {
 
     /// Shrinks a scenario whose run has the given summary.
     ///
-    /// `keep_going` is called with the smallest scenario so far before each batch of runs, and stops the search by returning `false`.
+    /// `keep_going` is called with the smallest scenario so far before each batch of runs, and several times a
+    /// second while programs run. It stops the search by returning `false`.
     ///
     /// # Errors
     /// If the run does not fail, or if the failure of the result cannot be repeated.
@@ -216,6 +235,16 @@ enum Check {
 impl SearchState<'_> {
     /// Decides on candidates until there is none, or until `keep_going` returns `false`.
     fn advance(&mut self, keep_going: &mut dyn FnMut(&Scenario) -> bool) -> End {
+        let runner = self.trials.runner.clone();
+        let run = |KeyedCandidate(key, candidate): &KeyedCandidate| runner.run(*key, candidate);
+        with_lookahead(self.search.jobs, &run, |mut running| self.advance_with(&mut running, keep_going))
+    }
+
+    fn advance_with(
+        &mut self,
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> End {
         while let Some(candidate) = self.shrinker.candidate() {
             let key = key_of(candidate);
             let outcome = self.trials.outcome(key);
@@ -227,7 +256,15 @@ impl SearchState<'_> {
             }
             let Some(outcome) = outcome else {
                 let batch = self.predict_candidates();
-                self.trials.run_all(&batch);
+                if self.shrinker.smallest().program.is_none() {
+                    self.trials.run_all(&batch);
+                } else {
+                    let keyed = batch.into_iter().map(|(key, candidate)| KeyedCandidate(key, candidate));
+                    running.schedule(&Vec::from_iter(keyed));
+                    if self.await_run(running, keep_going).is_break() {
+                        return End::Stopped;
+                    }
+                }
                 // What has been paid for counts, even if the budget has ended meanwhile.
                 if let Some(outcome) = self.trials.outcome(key) {
                     self.decide(key, outcome.cloned());
@@ -237,6 +274,25 @@ impl SearchState<'_> {
             self.decide(key, outcome.cloned());
         }
         End::FixedPoint
+    }
+
+    /// Waits until the run of any candidate has ended, or until `keep_going` returns `false`.
+    fn await_run(
+        &mut self,
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> ControlFlow<()> {
+        loop {
+            if let Some((KeyedCandidate(key, _), result)) = running.poll() {
+                if let Some(outcome) = result.flatten() {
+                    self.trials.add_outcome(key, outcome);
+                }
+                return ControlFlow::Continue(());
+            }
+            if !keep_going(self.shrinker.smallest()) {
+                return ControlFlow::Break(());
+            }
+        }
     }
 
     /// Accepts or rejects the current candidate, given what its run has shown.
@@ -275,10 +331,11 @@ impl SearchState<'_> {
     ///
     /// A batch looks no further ahead than the streak is long. Filling all threads would waste most runs, since a wrong prediction voids the rest.
     fn predict_candidates(&self) -> Vec<(u64, Scenario)> {
-        // The budget of a program is short of time, and most of its candidates are rejected.
-        let head_start = usize::from(self.shrinker.smallest().program.is_some());
+        let is_program = self.shrinker.smallest().program.is_some();
+        let head_start = if is_program { PROGRAM_HEAD_START } else { 0 };
         let size = self.search.jobs.clamp(1, self.streak.length + 1 + head_start);
-        let expects_acceptance = self.streak.is_accepting && self.streak.length >= 2 * head_start;
+        // Most candidates of a program are rejected.
+        let expects_acceptance = self.streak.is_accepting && (!is_program || self.streak.length >= 2);
         let (mut lookahead, mut batch) = (self.shrinker.clone(), Vec::new());
         while let Some(candidate) = lookahead.candidate() {
             let key = key_of(candidate);
@@ -340,7 +397,7 @@ impl SearchState<'_> {
         if let Some(run) = runs.into_iter().find(|(run, _)| self.symptom.is_shown_by(subject.scenario, run)) {
             return Ok(Some(run));
         }
-        if is_original || !self.trials.restore_settling() {
+        if is_original || !self.trials.restore_settling(&self.decided) {
             return Err(SearchError::NotDeterministic(digests));
         }
         self.return_to(|state, checkpoint| {

@@ -1,17 +1,18 @@
 //! Runs the candidates of a search, and remembers what each has shown, so that none is run twice.
 
 use std::ops::ControlFlow;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use super::activity::Activity;
 use super::clues::Clues;
 use super::controls::has_faults;
 use super::reason::{Symptom, lost_after_wipes};
 use super::solvable::is_connected;
-use crate::base::hash::{IndexMap, stable_hash};
+use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::thread_pool::{lock, run_in_order};
 use crate::base::time::Span;
 use crate::base::value::Value;
+use crate::run::abandonment::has_abandoned_run;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::workload::Verdict;
@@ -43,6 +44,14 @@ pub(super) type FaultFreeVerdicts = Mutex<IndexMap<u64, bool>>;
 
 /// The runs of candidates.
 pub(super) struct Trials<'a> {
+    pub(super) runner: CandidateRunner<'a>,
+    /// The result of each candidate that was run, by its key. `None` if it did not reproduce the failure.
+    outcomes: IndexMap<u64, Option<Failed>>,
+}
+
+/// What a thread needs to run a candidate.
+#[derive(Clone)]
+pub(super) struct CandidateRunner<'a> {
     protocol: &'a dyn Protocol,
     symptom: &'a Symptom,
     fault_free: &'a FaultFreeVerdicts,
@@ -52,10 +61,8 @@ pub(super) struct Trials<'a> {
     is_connected: bool,
     /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to settle.
     short_settle: Option<Span>,
-    /// The result of each candidate that was run, by its key. `None` if it did not reproduce the failure.
-    outcomes: IndexMap<u64, Option<Failed>>,
     /// What the nodes of a system did in each candidate without faults, by its key.
-    probes: Mutex<IndexMap<u64, Activity>>,
+    probes: Arc<Mutex<IndexMap<u64, Activity>>>,
 }
 
 impl<'a> Trials<'a> {
@@ -84,23 +91,25 @@ impl<'a> Trials<'a> {
         // The checks of a system judge it when it has settled.
         let is_of_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
         let short_settle = short_settle.filter(|settle| *settle < failing.settle && !is_of_check);
-        Trials {
+        let runner = CandidateRunner {
             protocol,
             symptom,
             fault_free,
             required_failures,
             is_connected: is_connected(failing),
             short_settle,
-            outcomes: IndexMap::default(),
-            probes: Mutex::default(),
-        }
+            probes: Arc::default(),
+        };
+        Trials { runner, outcomes: IndexMap::default() }
     }
 
     /// From now on, runs candidates with their whole time to settle. Returns `false` if they were already run so.
-    pub(super) fn restore_settling(&mut self) -> bool {
-        let was_short = self.short_settle.take().is_some();
+    ///
+    /// Only the rejections that are `decided` stay, since which others are known depends on the threads.
+    pub(super) fn restore_settling(&mut self, decided: &IndexSet<u64>) -> bool {
+        let was_short = self.runner.short_settle.take().is_some();
         if was_short {
-            self.outcomes.retain(|_, outcome| outcome.is_none());
+            self.outcomes.retain(|key, outcome| outcome.is_none() && decided.contains(key));
         }
         was_short
     }
@@ -112,13 +121,14 @@ impl<'a> Trials<'a> {
 
     /// Returns what the nodes of a system did in a candidate without faults.
     pub(super) fn find_probe(&self, key: u64) -> Option<Activity> {
-        lock(&self.probes).get(&key).cloned()
+        lock(&self.runner.probes).get(&key).cloned()
     }
 
     /// Runs the candidates in parallel. Each comes with its key.
     pub(super) fn run_all(&mut self, candidates: &[(u64, Scenario)]) {
         let mut outcomes = Vec::new();
-        let run = |(): &mut (), (key, candidate): &(u64, Scenario)| Some((*key, self.run(*key, candidate)?));
+        let run =
+            |(): &mut (), (key, candidate): &(u64, Scenario)| Some((*key, self.runner.run(*key, candidate)?));
         run_in_order(candidates.iter(), &mut vec![(); candidates.len()], run, |outcome| {
             outcomes.push(outcome);
             ControlFlow::<()>::Continue(())
@@ -126,8 +136,14 @@ impl<'a> Trials<'a> {
         self.outcomes.extend(outcomes);
     }
 
-    /// Returns the outcome of a candidate, or `None` if a signal has ended its run.
-    fn run(&self, key: u64, candidate: &Scenario) -> Option<Option<Failed>> {
+    pub(super) fn add_outcome(&mut self, key: u64, outcome: Option<Failed>) {
+        self.outcomes.insert(key, outcome);
+    }
+}
+
+impl CandidateRunner<'_> {
+    /// Returns the outcome of a candidate, or `None` if its run was interrupted or abandoned.
+    pub(super) fn run(&self, key: u64, candidate: &Scenario) -> Option<Option<Failed>> {
         let has_passed_as_control = lock(self.fault_free).get(&key) == Some(&true);
         if has_passed_as_control || (self.is_connected && !is_connected(candidate)) {
             return Some(None);
@@ -137,7 +153,7 @@ impl<'a> Trials<'a> {
         for _ in 0..self.required_failures {
             let (summary, record) =
                 self.symptom.run_with_record(self.protocol, shortened.as_ref().unwrap_or(candidate));
-            if is_interrupted(&summary) {
+            if is_interrupted(&summary) || has_abandoned_run() {
                 return None;
             }
             if shortened.is_none() && !has_faults(candidate) {

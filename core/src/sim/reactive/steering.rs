@@ -1,4 +1,4 @@
-//! What a search may add to a run of programs besides its scenario: a limit on restarts, a driver of faults and requests, and an early end.
+//! What a search may add to a run of programs besides its scenario: a limit on restarts, and a driver of faults and requests.
 //!
 //! The faults that result are plain ones. A scenario that lists them, and the times of the requests, has the same run without any steering.
 
@@ -34,8 +34,6 @@ pub struct Steering {
     pub max_restarts: Option<u32>,
     /// It takes the place of the nemesis "reactive".
     pub driver: Option<SharedDriver>,
-    /// The run ends as soon as this returns true. Its summary then means nothing.
-    pub is_abandoned: Option<Arc<dyn Fn() -> bool + Send + Sync>>,
 }
 
 /// Returns the number of nodes or child processes that start again after a fault.

@@ -1,0 +1,46 @@
+//! Ends runs of programs whose results are no longer wanted. Runs of nodes in Rust never ask, and so go on.
+//!
+//! The condition belongs to a thread, because a run asks in the middle of a step of a process, and may make
+//! further runs itself.
+
+use std::cell::RefCell;
+
+struct Condition {
+    is_unwanted: Box<dyn Fn() -> bool>,
+    has_ended_run: bool,
+}
+
+thread_local! {
+    static CONDITION: RefCell<Option<Condition>> = const { RefCell::new(None) };
+}
+
+/// Restores the earlier condition of a thread, also while it panics.
+struct RestoreOnDrop(Option<Condition>);
+
+impl Drop for RestoreOnDrop {
+    fn drop(&mut self) {
+        CONDITION.set(self.0.take());
+    }
+}
+
+/// Does work whose runs end once `is_unwanted` returns true. Returns `None` if that has ended one.
+pub fn with_abandonment<T>(is_unwanted: impl Fn() -> bool + 'static, work: impl FnOnce() -> T) -> Option<T> {
+    let condition = Condition { is_unwanted: Box::new(is_unwanted), has_ended_run: false };
+    let _guard = RestoreOnDrop(CONDITION.replace(Some(condition)));
+    let result = work();
+    (!has_abandoned_run()).then_some(result)
+}
+
+/// Returns whether the run on this thread must end now. If so, all further ones of the same work must, too.
+pub fn check_abandonment() -> bool {
+    CONDITION.with_borrow_mut(|condition| {
+        let Some(condition) = condition else { return false };
+        condition.has_ended_run = condition.has_ended_run || (condition.is_unwanted)();
+        condition.has_ended_run
+    })
+}
+
+/// Returns whether a run of the present work was ended. What it has shown must then not be kept.
+pub fn has_abandoned_run() -> bool {
+    CONDITION.with_borrow(|condition| condition.as_ref().is_some_and(|condition| condition.has_ended_run))
+}

@@ -1,0 +1,108 @@
+//! Makes the runs of the calibration, several at a time. It does not know what they measure.
+
+use rumormill_core::internal::Lookahead;
+
+use crate::base::time::Span;
+use crate::campaign::hunt::{Hunt, MeasuredRun};
+use crate::campaign::pace::RequestLog;
+use crate::campaign::progress::now;
+use crate::campaign::settings::Settings;
+use crate::failure::Failure;
+use crate::scenario::Scenario;
+use crate::sim::fault::Fault;
+
+/// A run with one fault at most.
+#[derive(Clone, PartialEq)]
+pub(super) struct Trial {
+    pub(super) time_limit: Span,
+    /// Requests per second, unless the user has chosen them.
+    pub(super) rate: f64,
+    pub(super) fault: Option<Fault>,
+}
+
+/// What a trial has shown. `None` if it was cut short.
+pub(super) type TrialResult = Result<Option<(MeasuredRun, RequestLog)>, Failure>;
+
+/// The trials that are under way, and those that have ended before they were needed.
+pub(super) struct Trials<'scope, 'env> {
+    hunt: &'env Hunt<'env>,
+    lookahead: Lookahead<'scope, 'env, Trial, TrialResult>,
+    ended: Vec<(Trial, TrialResult)>,
+}
+
+impl Trial {
+    pub(super) fn run(&self, hunt: &Hunt<'_>, settings: &Settings) -> TrialResult {
+        let scenario = self.to_scenario(hunt, settings)?;
+        let log = if scenario.faults.is_empty() && settings.nodes.has_client_programs() {
+            RequestLog::with_client_work()
+        } else {
+            RequestLog::default()
+        };
+
+        let sorter = hunt.to_sorter();
+        let run = move || MeasuredRun::of_trial(sorter, &scenario, log);
+        match hunt.subject.program {
+            // A signal ends such a run by itself.
+            Some(_) => run().map(Some),
+            None => hunt.interrupt.run_interruptible(run)?.transpose(),
+        }
+    }
+
+    /// Makes the run once more to log it, if the hunt logs anything.
+    pub(super) fn log(&self, hunt: &Hunt<'_>, settings: &Settings) -> Result<(), Failure> {
+        if !hunt.logs.is_empty() {
+            hunt.logs.log_run(hunt.subject.protocol, &self.to_scenario(hunt, settings)?);
+        }
+        Ok(())
+    }
+
+    fn to_scenario(&self, hunt: &Hunt<'_>, settings: &Settings) -> Result<Scenario, Failure> {
+        let mut settings = settings.clone();
+        settings.faults.kinds.clear();
+        settings.load.time_limit = Some(self.time_limit);
+        settings.load.rate.get_or_insert(self.rate);
+        if let Some(file) = &mut settings.scenario_file {
+            file.remove_key("operations");
+            file.remove_key("faults");
+        }
+
+        // An upgrade or a fault of --set would be measured, too, and a drawn count may leave out the node.
+        let mut scenario = (hunt.load)(&settings)?;
+        scenario.faults = Vec::from_iter(self.fault.clone());
+        if let Some(system) = &mut scenario.system {
+            system.draws_counts = false;
+        }
+        Ok(scenario)
+    }
+}
+
+impl<'scope, 'env> Trials<'scope, 'env> {
+    pub(super) fn new(
+        hunt: &'env Hunt<'env>,
+        lookahead: Lookahead<'scope, 'env, Trial, TrialResult>,
+    ) -> Self {
+        Trials { hunt, lookahead, ended: Vec::new() }
+    }
+
+    /// Returns the result of a trial. Meanwhile, spare jobs make the trials that are `likely` to follow.
+    pub(super) fn take(&mut self, trial: &Trial, likely: &[Trial]) -> TrialResult {
+        let deadline = self.hunt.batch.abandonment.and_then(|deadlines| deadlines.first_runs);
+        loop {
+            let is_late = deadline.is_some_and(|at| now() >= at);
+            if is_late || self.hunt.interrupt.is_set() {
+                return Ok(None);
+            }
+            if let Some(index) = self.ended.iter().position(|(other, _)| other == trial) {
+                return self.ended.swap_remove(index).1;
+            }
+
+            let mut wanted = vec![trial.clone()];
+            wanted.extend_from_slice(likely);
+            wanted.retain(|wanted| self.ended.iter().all(|(other, _)| other != wanted));
+            self.lookahead.schedule(&wanted);
+            if let Some((ended, Some(result))) = self.lookahead.poll() {
+                self.ended.push((ended, result));
+            }
+        }
+    }
+}
