@@ -6,6 +6,7 @@ use std::sync::Mutex;
 use super::Lockstep;
 use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId};
+use crate::cancellation::has_cancelled;
 use crate::process::external_node::{ExternalNode, NodeContext};
 use crate::process::line::shorten_line;
 use crate::process::lock;
@@ -130,8 +131,11 @@ impl Machines for LockstepMachines {
     }
 
     fn release(&mut self, node: NodeId) {
-        // After a panic, the process may be in the middle of a line, so it cannot be used again.
-        if let Some(lockstep) = self.processes.swap_remove(&node).filter(|_| !std::thread::panicking()) {
+        // After a panic or a cancellation, the process may be in the middle of a line, so it cannot be used again.
+        if let Some(lockstep) = self.processes.swap_remove(&node)
+            && !std::thread::panicking()
+            && !has_cancelled()
+        {
             self.pool.release(lockstep);
         }
     }
