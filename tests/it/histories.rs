@@ -174,6 +174,16 @@ fn transactions_are_judged_by_their_models() {
 }
 
 #[test]
+fn a_write_skew_that_needs_real_time_is_no_stale_read() {
+    let history = r#"{"client": 0, "op": "txn", "value": [["r", 1, []], ["append", 2, 1]], "start": 0.0, "end": 1.0}
+        {"client": 1, "op": "txn", "value": [["append", 1, 1]], "start": 0.1, "end": 0.2}
+        {"client": 2, "op": "txn", "value": [["r", 2, []]], "start": 0.3, "end": 0.4}
+        {"client": 2, "op": "txn", "value": [["r", 1, [1]], ["r", 2, [1]]], "start": 2.0, "end": 2.1}"#;
+    let output = judge(history, "-w txn-list-append");
+    assert!(output.stdout.starts_with("FAIL  write skew"), "{output:?}");
+}
+
+#[test]
 fn sets_counters_ids_and_echoes_are_judged() {
     for (operations, code, words) in [
         ("0 add :a -> ok; 1 read nil -> ok #{}; 1 add :b -> info; 2 read nil -> ok #{:a}", PASS, "g-set"),

@@ -120,12 +120,11 @@ impl Kind {
             Kind::Cycle(TxnOrdering::Data, Shape::G0) => "write cycle",
             Kind::Cycle(TxnOrdering::Data, Shape::G1c) => "circular information flow",
             Kind::Cycle(TxnOrdering::Data, Shape::Single) => "read skew",
-            Kind::Cycle(TxnOrdering::Data, Shape::Nonadjacent) => "long fork",
-            Kind::Cycle(TxnOrdering::Data, Shape::G2) => "write skew",
+            Kind::Cycle(_, Shape::Nonadjacent) => "long fork",
+            Kind::Cycle(_, Shape::G2) => "write skew",
             Kind::Cycle(_, Shape::G0) => "writes out of order",
             Kind::Cycle(_, Shape::G1c) => "read from the future",
             Kind::Cycle(_, Shape::Single) => "stale read",
-            Kind::Cycle(_, Shape::Nonadjacent | Shape::G2) => "stale reads",
         }
     }
 
