@@ -1,5 +1,7 @@
 //! Reads the protocol of Redis, RESP 2 and 3.
 
+use std::collections::VecDeque;
+
 use super::bytes::{Bytes, Stop};
 use super::message::{Effect, MAX_TEXT_CHARS, Message, MessageKind, OK, Side, describe_value};
 
@@ -11,8 +13,16 @@ const CONTROLLING_COMMANDS: &str = "DISCARD EXEC MULTI UNWATCH WATCH";
 const READING_COMMANDS: &str = "EXISTS GET HEXISTS HGET HGETALL HKEYS HLEN HMGET HVALS KEYS LINDEX LLEN LRANGE MGET PTTL SCAN SCARD \
     SISMEMBER SMEMBERS TTL TYPE XLEN XPENDING XRANGE XREAD ZCARD ZCOUNT ZRANGE ZRANGEBYSCORE ZRANK ZREVRANGE ZSCORE";
 
+#[derive(Clone, Debug, Default)]
+pub(super) struct Redis {
+    mode: Mode,
+    /// The commands without a reply, the oldest first. For one that changes subscriptions, it has the start of
+    /// its first confirmation.
+    open_commands: VecDeque<Option<String>>,
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Redis {
+enum Mode {
     #[default]
     Commands,
     Subscribed,
@@ -32,23 +42,28 @@ impl Redis {
         stream: &mut Bytes<'_>,
         messages: &mut Vec<Message>,
     ) -> Result<(), Stop> {
-        if *self == Redis::Replicating {
+        if self.mode == Mode::Replicating {
             return read_replication(sender, stream, messages);
         }
         if sender == Side::Client {
             let words = read_command(stream)?;
             let name = words.first().ok_or(Stop::Unreadable)?.to_ascii_uppercase();
             if name == "PSYNC" || name == "SYNC" {
-                *self = Redis::Replicating;
+                self.mode = Mode::Replicating;
                 return Ok(());
             }
             // Replies can then no longer be paired with their commands.
             if name == "CLIENT" && words.get(1).is_some_and(|word| word.eq_ignore_ascii_case("REPLY")) {
                 return Err(Stop::Unreadable);
             }
+            let mut confirmation = None;
             if name.ends_with("SUBSCRIBE") {
-                *self = Redis::Subscribed;
+                self.mode = Mode::Subscribed;
+                let channel = words.get(1).map(|channel| format!(" {channel},")).unwrap_or_default();
+                confirmation = Some(format!("[{},{channel}", name.to_ascii_lowercase()));
             }
+            self.open_commands.push_back(confirmation);
+
             let has_password = name == "AUTH" || name == "HELLO";
             let text = if has_password { name.clone() } else { words.join(" ") };
             messages.push(Message::new(MessageKind::Request(find_effect(&name)), &text));
@@ -58,12 +73,19 @@ impl Redis {
         let marker = stream.0.first().copied();
         let text = read_value(stream, 0)?;
         let topic = text.split(',').next().unwrap_or_default();
+        let awaited = self.open_commands.front().and_then(Option::as_deref);
+        // Each channel of a command is confirmed separately. Only the first confirmation is its response.
+        let is_unprompted = topic.ends_with("message") || topic.ends_with("subscribe");
         let kind = match marker {
             Some(b'-' | b'!') => MessageKind::Error,
-            Some(b'>') if !topic.ends_with("subscribe") => MessageKind::Push,
-            Some(b'*') if *self == Redis::Subscribed && topic.ends_with("message") => MessageKind::Push,
+            _ if awaited.is_some_and(|start| text.starts_with(start)) => MessageKind::Response,
+            Some(b'>') => MessageKind::Push,
+            Some(b'*') if self.mode == Mode::Subscribed && is_unprompted => MessageKind::Push,
             Some(_) | None => MessageKind::Response,
         };
+        if kind != MessageKind::Push {
+            self.open_commands.pop_front();
+        }
         messages.push(Message::new(kind, &text));
         Ok(())
     }

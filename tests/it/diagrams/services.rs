@@ -285,6 +285,27 @@ fn lines_about_different_requests_are_not_folded() {
     assert_eq!(rows.iter().filter(|row| row.label.head.starts_with("claims")).count(), 8, "{rows:#?}");
 }
 
+#[test]
+fn only_the_first_confirmation_of_a_subscription_is_its_reply() {
+    let encode = |marker: char, words: &str| {
+        let items: String = words.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+        format!("{marker}{}\r\n{items}", words.split(' ').count())
+    };
+    for marker in ['*', '>'] {
+        let commands =
+            ["SUBSCRIBE a b", "UNSUBSCRIBE", "SADD ids x", "INCR count"].map(|text| encode('*', text));
+        let confirmations = ["subscribe a 1", "subscribe b 2", "unsubscribe b 1", "unsubscribe a 0"]
+            .map(|text| encode(marker, text));
+        let replies = confirmations.concat() + "-WRONGTYPE\r\n:1\r\n";
+
+        let mut run = Run::default();
+        run.post(10, "/put", &[]);
+        let data = [commands.concat(), replies].map(String::into_bytes);
+        run.call(0, [APP, DB].map(PacketHost::Node), [12, 12], data);
+        run.assert_shows(&[0], &["SADD ids x → WRONGTYPE", "INCR count → 1"], &[]);
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
