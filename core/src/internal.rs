@@ -5,6 +5,7 @@ pub use rumormill_node::internal::{
 };
 
 use crate::base::id::NodeId;
+pub use crate::base::json_difference::Extent;
 pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line, strip_escape_sequences,
 };
@@ -191,6 +192,15 @@ pub fn set_disk_counters(summary: &mut crate::run::Summary, counters: crate::sim
 /// Describes a payload by its type and its fields, in at most this many characters.
 pub fn describe_payload(payload: &dyn crate::node::wire::Payload, max_chars: usize) -> String {
     crate::watch::descriptions::describe_payload(payload, max_chars)
+}
+
+/// Returns the transcript with this extent for states and their differences.
+pub fn transcript_with_extent<W: std::io::Write>(
+    mut transcript: Transcript<W>,
+    extent: Extent,
+) -> Transcript<W> {
+    transcript.states.extent = extent;
+    transcript
 }
 
 /// Returns the last states of the nodes that a transcript has seen.

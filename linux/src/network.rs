@@ -47,6 +47,7 @@ pub(crate) use calls::SocketOutcome;
 pub use faults::{ConnectionEffect, ConnectionFault};
 pub use names::LookupFault;
 pub use orphans::OrphanedSockets;
+pub use tcp::DataCut;
 
 use activity::{SocketActivity, Written};
 use connections::{Connections, Transition};
@@ -175,6 +176,7 @@ impl SocketTable {
                 match transition {
                     Transition::Established(id) => self.sockets[id].state = SocketState::Connected,
                     Transition::Ended(id, connection) => self.sockets[id].end_connection(*connection),
+                    Transition::Cut(cut) => self.faults.cuts.push(cut),
                 }
             }
             if self.routing_queue.is_empty() {

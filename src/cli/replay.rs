@@ -3,7 +3,7 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{StateComparison, last_states};
+use rumormill_core::internal::{Extent, StateComparison, last_states, transcript_with_extent};
 
 use super::load::LoadedScenario;
 use super::node_option::{find_in_scenario, find_in_trace};
@@ -83,6 +83,7 @@ pub(super) fn replay(
             print_events(
                 &loaded,
                 args.window(|node| find_in_scenario(node, &loaded.scenario))?,
+                if terminal.is_verbose() { Extent::Whole } else { Extent::Short },
                 &interrupt,
                 out,
             )?,
@@ -147,13 +148,15 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
 fn print_events(
     loaded: &LoadedScenario<'_>,
     window: Window,
+    extent: Extent,
     interrupt: &Interrupt,
     out: &mut dyn Write,
 ) -> Result<Summary, Failure> {
     let _quiet = QuietPanics::begin();
     let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
     let work = move |lines| {
-        let mut transcript = new_transcript(lines, window).with_names(&scenario.names);
+        let transcript = new_transcript(lines, window).with_names(&scenario.names);
+        let mut transcript = transcript_with_extent(transcript, extent);
         let summary = run_with_stories(protocol, &scenario, Some(&mut transcript));
         let offender = summary.evidence().and_then(|evidence| evidence.nodes.first().copied());
         let comparison =

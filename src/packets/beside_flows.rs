@@ -4,8 +4,8 @@
 //! access log would only be noise.
 
 use rumormill_core::internal::selection::{
-    Analysis, Candidate, Content, FEW, Life, Note, Proposals, Role, Subject, find_values, is_about_access,
-    is_noise, is_of_client,
+    Analysis, CLIENT_LANE, Candidate, Content, FEW, Life, Note, Proposals, Role, Subject, find_values,
+    is_about_access, is_noise, is_of_client,
 };
 
 use super::flows::steps::Steps;
@@ -34,13 +34,14 @@ pub(super) fn adapt<'a>(
     }
     let nearest = proposals.rest.iter().copied();
     let cited = nearest.clone().filter(is_required).collect();
+    let splits = nearest.clone().filter(|candidate| is_split_of_step(analysis, candidate, steps)).take(FEW);
     if !steps.flows.is_service {
         let mut proposals = Proposals { cited, ..proposals.clone() };
         // What a server stores for a retry follows no event of the request, so no rule ties it to that.
         let stored = nearest.filter(|candidate| {
             matches!(candidate.subject, Subject::Note(node, Note::File { .. }, _) if steps.is_serving(node, analysis.entries[candidate.position].at))
         });
-        proposals.stages[0].splice(..0, stored.take(FEW));
+        proposals.stages[0].splice(..0, splits.chain(stored.take(FEW)));
         for stage in &mut proposals.stages {
             stage.retain(|candidate| {
                 !matches!(candidate.subject, Subject::Note(_, Note::Log, _))
@@ -52,6 +53,7 @@ pub(super) fn adapt<'a>(
 
     let proposed = proposals.stages.iter().flatten().copied();
 
+    let fatal_line = nearest.clone().filter(|candidate| analysis.fatal_line == Some(candidate.position));
     let with_id = nearest.filter(|candidate| {
         list_named(analysis, candidate).iter().any(|request| steps.requests.contains(request))
     });
@@ -60,6 +62,7 @@ pub(super) fn adapt<'a>(
         adds_to_calls(analysis, candidate, steps)
             && templates.insert((candidate.nodes[0], analysis.texts.at(candidate.position).template))
     });
+    let notes = fatal_line.chain(splits).chain(notes);
     let stages = [Vec::new(), Vec::new(), notes.take(MAX_NOTES).collect()];
     Proposals { cited, faults: list_faults(analysis, proposals, steps), stages, rest: Vec::new() }
 }
@@ -102,6 +105,13 @@ fn list_faults<'a>(
     faults
 }
 
+/// Returns whether a candidate is the place at which a shown message was cut.
+fn is_split_of_step(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'_>) -> bool {
+    let Subject::Note(node, Note::Split, _) = candidate.subject else { return false };
+    let entry = &analysis.entries[candidate.position];
+    steps.has_arrival(if is_of_client(&entry.body) { CLIENT_LANE } else { node }, entry.at)
+}
+
 /// Returns the requests whose ids a log line has.
 fn list_named(analysis: &Analysis<'_>, candidate: &Candidate) -> Vec<usize> {
     let Subject::Note(_, Note::Log, _) = candidate.subject else { return Vec::new() };
@@ -126,13 +136,13 @@ fn adds_to_calls(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'
                 || (is_of_client(&entry.body) && !steps.replaced.is_empty());
             !is_foreign && !repeats_call && !is_noise(&entry.body)
         }
-        Subject::Note(node, Note::File { fails, .. }, _) => {
-            fails || analysis.is_lost_later(node, candidate.position)
+        Subject::Note(node, Note::File { fails, reads, .. }, _) => {
+            fails || reads || analysis.is_lost_later(node, candidate.position)
         }
         Subject::Note(_, note, _) => matches!(note, Note::Stalls(_) | Note::Waits),
         Subject::Messages(_) => {
             (!is_tcp_segment(&entry.body) || steps.flows.serials.contains(&entry.serial))
-                && analysis.mentions[candidate.position]
+                && analysis.has_mention(candidate.position)
                 && analysis.texts.at(candidate.position).content != Content::Opaque
         }
         _ => false,

@@ -106,6 +106,7 @@ struct FailureData<'a> {
     node: Option<u32>,
     operation: Option<usize>,
     text: &'a str,
+    line: Option<&'a str>,
 }
 
 /// The time unit of a page, in nanoseconds.
@@ -188,6 +189,7 @@ pub(super) fn page_data(
             node: failure.node.map(|node| node.0),
             operation: failure.operation,
             text: &failure.text,
+            line: failure.fatal_line.as_deref(),
         }),
         log_period: [*logs.period.start(), *logs.period.end()].map(|time| unit.time(time)),
         state_period: view.run.states.period(run.ended).map(|time| unit.time(time)),

@@ -1,14 +1,13 @@
 //! Where and when a run failed, and the drawings that explain it. Both come from the evidence for the worst problem.
 
-use rumormill_core::internal::{Focus, LaneState, Mark, ProblemKind, Row, Selection, Shape};
+use rumormill_core::internal::{Focus, ProblemKind, Selection};
 
-use super::TimeRange;
 use super::proof::draw_proof;
 use super::sequence::draw_sequence;
 use super::svg::Drawing;
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
-use crate::base::time::{Span, Time};
+use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::report::ReportSummary;
 use crate::watch::recording::Recording;
@@ -21,14 +20,12 @@ const MAX_MESSAGES_WITHOUT_PROBLEM: usize = 30;
 
 /// Number of rows of the sequence diagram, besides those of cited operations and their calls.
 const DIAGRAM_ROWS: usize = 18;
-/// Minimum time that the page of a system shows on each side of the cause.
-const MIN_MARGIN: Span = Span::from_millis(20);
 
 /// The event at which a run failed.
 pub(super) struct Failure {
     /// The time of the wrong outcome, or else the time at which the problem was certain.
     pub(super) at: Time,
-    /// When the first cited operation began.
+    /// When the first cited or followed operation began.
     pub(super) since: Time,
     /// The node that sent the wrong answer, or else the offending one. `None` for a problem of the whole cluster.
     pub(super) node: Option<NodeId>,
@@ -36,11 +33,13 @@ pub(super) struct Failure {
     pub(super) operation: Option<usize>,
     /// The request with its outcome, or else the problem.
     pub(super) text: String,
+    /// The log line with which a program has failed.
+    pub(super) fatal_line: Option<String>,
 }
 
 impl Failure {
     /// Returns `None` if the run passed, or if its report has no evidence.
-    pub(super) fn find(run: &Recording, report: &ReportSummary) -> Option<Failure> {
+    pub(super) fn find(run: &Recording, report: &ReportSummary, selection: &Selection) -> Option<Failure> {
         let evidence = report.evidence().filter(|_| report.verdict != Verdict::Pass)?;
         // A check that cites no final request has failed later than what it cites.
         let offending = evidence.offending_operation().filter(|cited| cited.is_final || !is_check(report));
@@ -55,12 +54,16 @@ impl Failure {
             Some(cited) if !is_check(report) => format!("{} → {}", cited.request_text, cited.outcome_text),
             Some(_) | None => report.problems.first()?.text.clone(),
         };
+        // The requests of a system that a diagram follows need not be cited.
+        let followed = selection.rows.iter().find(|row| selection.has_clients && row.operation.is_some());
+        let since = followed.map(|row| row.at).or(evidence.operations.first().map(|cited| cited.invoked));
         Some(Failure {
             at,
-            since: evidence.operations.first().map_or(at, |cited| cited.invoked.min(at)),
+            since: since.map_or(at, |since| since.min(at)),
             node: request.and_then(|request| request.responder).or(offender),
             operation,
             text: truncate_chars(&text, MAX_TEXT_CHARS).into_owned(),
+            fatal_line: selection.fatal_line.clone(),
         })
     }
 }
@@ -70,44 +73,6 @@ fn is_check(report: &ReportSummary) -> bool {
         .problems
         .first()
         .is_some_and(|problem| ProblemKind::from_kind(&problem.kind) == Some(ProblemKind::Check))
-}
-
-/// Where the failure of a system has begun. A check or a final read shows it only much later.
-pub(super) struct Cause {
-    /// The first fault after the first request of the diagram, or else that request.
-    pub(super) at: Time,
-    /// The index of that request in [`Recording::operations`].
-    pub(super) operation: Option<usize>,
-    /// The time of the rows around it, with a margin.
-    pub(super) period: TimeRange,
-}
-
-impl Cause {
-    /// Returns `None` unless the diagram has a request of a client program.
-    pub(super) fn find(run: &Recording, selection: &Selection) -> Option<Cause> {
-        if !selection.has_clients {
-            return None;
-        }
-        let rows = &selection.rows[selection.rows.iter().position(|row| row.operation.is_some())?..];
-        let is_fault = |row: &Row| {
-            matches!(
-                row.shape,
-                Shape::Fault | Shape::Marks(Mark::Becomes(LaneState::Down | LaneState::Paused), _)
-            )
-        };
-        let cause = rows.iter().position(is_fault).unwrap_or(0);
-        let last = rows[cause..].iter().take_while(|row| row.shape != Shape::Gap).last()?;
-
-        let margin = Span::from_nanos(last.at.since(rows[0].at).as_nanos() / 4).max(MIN_MARGIN);
-        Some(Cause {
-            at: rows[cause].at,
-            operation: run.operations.iter().position(|operation| Some(operation.index) == rows[0].operation),
-            period: TimeRange::new(
-                Time::ZERO + rows[0].at.since(Time::ZERO + margin),
-                (last.at + margin).min(run.ended),
-            ),
-        })
-    }
 }
 
 /// A drawing that explains a failure.

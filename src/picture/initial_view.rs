@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::data::{Subject, TimeUnit};
-use super::failure::{Cause, Failure};
+use super::failure::Failure;
 use super::moments::Moment;
 use super::{RunView, TimeRange};
 use crate::base::sort::ColdSort as _;
@@ -22,8 +22,6 @@ pub(super) struct Opening<'a> {
     /// A time that the user wants to see.
     pub(super) cursor: Option<Time>,
     pub(super) failure: Option<&'a Failure>,
-    /// If the failure has a known cause, the page opens there.
-    pub(super) cause: Option<&'a Cause>,
     /// Whether the page opens at the failure. It marks the failure in any case.
     pub(super) is_failure_wanted: bool,
 }
@@ -34,15 +32,9 @@ impl Opening<'_> {
         self.failure.filter(|_| self.is_failure_wanted)
     }
 
-    fn wanted_cause(&self) -> Option<&Cause> {
-        self.wanted_failure().and(self.cause)
-    }
-
     /// Returns the time at which the page opens, unless that is left to the page.
     pub(super) fn time(&self) -> Option<Time> {
-        self.cursor
-            .or(self.wanted_cause().map(|cause| cause.at))
-            .or(self.wanted_failure().map(|failure| failure.at))
+        self.cursor.or(self.wanted_failure().map(|failure| failure.at))
     }
 }
 
@@ -70,18 +62,6 @@ impl InitialView {
         unit: TimeUnit,
     ) -> InitialView {
         let (is_full_run, value, failure) = (view.shows_full_run(), opening.value, opening.wanted_failure());
-        if let Some(cause) = opening.wanted_cause() {
-            let TimeRange { from, until } = if is_full_run { cause.period } else { view.stretch };
-            return InitialView {
-                value,
-                operation: cause.operation,
-                node: None,
-                at: Some(unit.time(cause.at)),
-                from: unit.time(from),
-                until: unit.time(until),
-                is_stretched: false,
-            };
-        }
         let is_crowded = subject == Subject::Requests && view.run.operations.len() > MAX_REQUESTS_IN_VIEW;
         // A check may cite a request long after it, and the evidence would then be a sliver.
         let is_early = |failure: &Failure| {

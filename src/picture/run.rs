@@ -8,7 +8,7 @@ use rumormill_core::internal::Selection;
 use super::beliefs::draw_beliefs;
 use super::data::{Subject, page_data};
 use super::failure::{
-    Cause, Explanation, Failure, SEQUENCE_ID, SEQUENCE_TITLE, explain, explain_proof, select_rows,
+    Explanation, Failure, SEQUENCE_ID, SEQUENCE_TITLE, explain, explain_proof, select_rows,
 };
 use super::initial_view::{Opening, slowest_first};
 use super::overview::overview;
@@ -86,11 +86,9 @@ fn render_page<'a>(
 ) -> Page<'a> {
     let RunDescription { name, told: report, note, above: extra_html, at: cursor, .. } = *about;
     let value = selected_value(view, about);
-    let failure = report.and_then(|report| Failure::find(view.run, report));
     let selection = select_rows(view.run, report);
-    let cause = Cause::find(view.run, &selection).filter(|cause| view.stretch.contains(cause.at));
-    let centre =
-        cursor.or(cause.as_ref().map(|cause| cause.at)).or(failure.as_ref().map(|failure| failure.at));
+    let failure = report.and_then(|report| Failure::find(view.run, report, &selection));
+    let centre = cursor.or(failure.as_ref().map(|failure| failure.at));
     let thinned = thin_run(view, centre, MAX_PAGE_EVENTS);
     let full_run = &RunView { stretch: TimeRange::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
@@ -127,13 +125,7 @@ fn render_page<'a>(
         && failure.as_ref().is_some_and(|failure| view.stretch.contains(failure.at))
         && about.value == report.and_then(ReportSummary::first_problem_value);
     let report = report.map(|report| ReportData::new(report, &title));
-    let opening = Opening {
-        value: initial_value,
-        cursor,
-        failure: failure.as_ref(),
-        cause: cause.as_ref(),
-        is_failure_wanted,
-    };
+    let opening = Opening { value: initial_value, cursor, failure: failure.as_ref(), is_failure_wanted };
     let data = page_data(view, &thinned, subject, about, &opening, report);
     Page { title: name, body, data, scripts: RUN_SCRIPTS, style: include_str!("run.css") }
 }

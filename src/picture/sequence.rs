@@ -88,7 +88,8 @@ impl Parts {
         let lines = wrap_row(&text, MAX_LINE_CHARS, MAX_ROW_LINES);
         let text_height = LINE_HEIGHT * lines.len() as u32 + 4;
         let below = top + text_height + SHAPE_HEIGHT / 2 - 2;
-        let (mut class, mut height) = (if row.is_offending { "bad" } else { "" }, text_height + SHAPE_HEIGHT);
+        let (mut class, mut height) =
+            (if row.is_offending || row.is_fatal_line { "bad" } else { "" }, text_height + SHAPE_HEIGHT);
         let (text_x, anchor) = match &row.shape {
             Shape::Fault => {
                 (class, height) = ("bad", text_height);

@@ -35,6 +35,7 @@ pub(super) fn to_html(selection: &Selection) -> String {
     for row in rows {
         let class = match row.shape {
             _ if row.is_offending => " offending",
+            _ if row.is_fatal_line => " fatal",
             Shape::Fault | Shape::Marks(Mark::Becomes(_), _) => " fault",
             Shape::Gap | Shape::Marks(Mark::Log | Mark::Note, _) => " quiet",
             Shape::Arrows(_) | Shape::Marks(Mark::Request, _) => "",

@@ -93,6 +93,7 @@ pub(crate) fn crash(workspace: &Workspace, chrome: &mut Chrome) {
     let evidence = open_failure(workspace, chrome, "unique-ids", "crash");
     assert_at_failure(chrome, &evidence, "crash");
     assert!(text(chrome, "#logs").ends_with("RuntimeError: out of luck"));
+    assert!(text(chrome, "#logs .fatal").ends_with("RuntimeError: out of luck"));
     chrome.eval("jump({ at: view.at - 1000 })");
     assert!(!text(chrome, "#logs").contains("RuntimeError"), "the log ends at the cursor");
 }
@@ -186,7 +187,7 @@ pub(crate) fn system(workspace: &Workspace, chrome: &mut Chrome) {
     let is_beside = "(([, lanes, text]) => lanes.height > 10 && lanes.right <= text.left)\
         ([...document.querySelector('.steps .row').children].map((cell) => cell.getBoundingClientRect()))";
     assert_eq!(chrome.eval(is_beside), true, "no text covers a lane");
-    assert!(text(chrome, ".steps .current").contains("app is killed"), "the page opens at the cause");
+    assert_eq!(chrome.eval("view.at === run.failure.at"), true, "the page opens at the failure");
 
     chrome.eval("document.querySelector('.steps .offending span').click()");
     assert!(text(chrome, "#wrong").contains("id00007"));

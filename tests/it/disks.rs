@@ -9,6 +9,7 @@ use rumormill::node::{Call, Context, Durability, Node};
 use rumormill::run::{Protocol, of, read, run_with_stories};
 use rumormill::sim::deviations::When;
 use rumormill::solo::Solo;
+use rumormill::watch::transcript::{Transcript, Window};
 use rumormill::workload::Verdict;
 use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, Value};
@@ -221,6 +222,26 @@ fn storms_fail_only_the_wrong_order() {
     };
     assert_eq!(failures(Order::SyncFirst) + failures(Order::TwoSyncs), 0);
     assert!(failures(Order::ReplyFirst) > 20);
+}
+
+#[test]
+fn a_transcript_names_the_changes_that_a_crash_loses() {
+    let events = r#", "operations": [{ "at": "1s", "node": "n0", "request": { "type": "add", "element": 7 } }],
+        "faults": [{ "at": "1001ms", "for": "10ms", "fault": { "crash": ["n0"] } }]"#;
+    let transcribe = |seed| {
+        let scenario = scenario(Order::ReplyFirst, &format!(r#"{events}, "seed": {seed}"#));
+        let mut text = Vec::new();
+        let mut transcript = Transcript::new(&mut text, Window::ALL);
+        let summary = run_with_stories(of::<Store>(), &scenario, Some(&mut transcript));
+        transcript.finish().unwrap();
+        assert_eq!(summary.digest, run_with_stories(of::<Store>(), &scenario, None).digest);
+        (summary.verdict, String::from_utf8(text).unwrap())
+    };
+    let runs = Vec::from_iter((0..10).map(transcribe));
+    assert!(runs.iter().any(|(verdict, _)| *verdict == Verdict::Fail));
+    for (verdict, text) in runs {
+        assert_eq!(text.contains("change_lost   log: nothing -> [7]"), verdict == Verdict::Fail, "{text}");
+    }
 }
 
 /// Returns a scenario with syncs of 1 ms, which a crash at a random time rarely hits.

@@ -56,3 +56,17 @@ fn a_page_has_the_states_and_the_digest_of_a_run_without_them() {
         assert!(page.contains(run(&workspace, "run cut.json --json").json()["digest"].as_str().unwrap()));
     }
 }
+
+#[test]
+fn verbose_replay_has_whole_differences() {
+    let workspace = losing(8);
+    let broadcast = |value| json!({ "at": "1500ms", "node": "n0", "client": value, "request": { "type": "broadcast", "message": value } });
+    let mut scenario: serde_json::Value = serde_json::from_str(&workspace.read("cut.json")).unwrap();
+    scenario["operations"] = (0..10).map(broadcast).collect();
+    scenario["concurrency"] = json!(10);
+    workspace.write("cut.json", scenario.to_string());
+    for (options, end) in [("", "7 and 2 more"), (" --verbose", "7, 8, 9")] {
+        let output = run(&workspace, &format!("replay cut.json{options}"));
+        assert!(output.contains(&format!("has 0, 1, 2, 3, 4, 5, 6, {end}\n")), "{output:?}");
+    }
+}

@@ -4,6 +4,7 @@
 
 use serde_json::{Value, json};
 
+use crate::hunt_plan::planted;
 use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 use crate::support::root;
 
@@ -524,4 +525,64 @@ fn a_hunt_draws_its_first_failure_whether_or_not_it_shrinks_it() {
             Workspace::new().run(["hunt", "lossy-without-repair", "--seeds", "0..1", "--budget", budget]);
         assert_eq!(output.stdout.matches('✗').count(), 1, "{output:?}");
     }
+}
+
+#[test]
+fn of_many_lost_changes_the_one_that_is_read_leads_and_replay_has_all() {
+    let tables = r#"roles.db.ready = 'true'
+roles.db.run = """cd $RUMORMILL_DATA
+if [ -e started ]; then grep -q 1 version || { echo no version; exit 1; }; sleep 100; fi
+touch started; sync; sleep 0.4
+for name in a b c d version w x y z; do echo 1 > $name; done; sleep 100""""#;
+    let Some(workspace) = system(tables) else { return };
+    let faults = json!([{ "at": "0.5s", "for": "100ms", "fault": { "crash": ["db"] } }]);
+    workspace.write("crash.json", json!({ "name": "crash", "seed": 1, "faults": faults }).to_string());
+    let shown = ["of data/version", "other changes", "tries to read data/version", "no version"];
+    let output = check(&workspace, "\"$RUMORMILL\" run crash.json --html page.html", &shown, &[]);
+    assert!(workspace.read("page.html").contains(r#""line":"no version""#));
+
+    let events = workspace.run(["replay", "crash.json"]).stdout;
+    let report = output.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    let other_count = report.split_once(" other changes").unwrap().0.rsplit(' ').next().unwrap();
+    assert_eq!(events.matches("writes_lost").count(), 2 + other_count.parse::<usize>().unwrap(), "{events}");
+}
+
+#[test]
+fn a_server_asks_for_a_lock_that_its_child_still_holds() {
+    let tables = r#"roles.db.ready = 'true'
+roles.db.run = """cd $RUMORMILL_DATA; sleep 0.5
+flock lock sleep 100 & sleep 0.1
+flock -n -s lock true || exit 1""""#;
+    let Some(workspace) = system(tables) else { return };
+    if !skip_without(&["flock"]) {
+        let shown = ["asks for a lock on data/lock", "asks for a shared lock on data/lock", "✗"];
+        check(&workspace, "\"$RUMORMILL\" test", &shown, &[]);
+    }
+}
+
+/// Checks the diagram of the planted service with this bug, for adds through app0 at these times.
+fn check_service(bug: &str, times: &[u32], fault: &Value, shown: &[&str], hidden: &[&str]) {
+    let Some(workspace) = planted("service") else { return };
+    let add = |(millis, element): (&u32, u32)| json!({ "at": format!("{millis}ms"), "client": 0, "node": "app0", "request": { "type": "add", "element": element } });
+    let scenario = json!({
+        "name": "case", "workload": { "g-set": { "time_limit": "5s" } }, "network": { "latency": { "constant": "1ms" } },
+        "operations": Vec::from_iter(times.iter().zip(1_001..).map(add)), "faults": [fault],
+    });
+    workspace.write("case.json", scenario.to_string());
+    let command = format!("\"$RUMORMILL\" run case.json --system service.toml --env BUG={bug}");
+    check(&workspace, &command, shown, hidden);
+}
+
+#[test]
+fn a_forbidden_line_is_traced_to_the_held_message_and_not_to_the_last_request() {
+    let hold =
+        json!({ "at": "1603100us", "for": "3s", "fault": { "hold": { "from": ["app0"], "to": ["db"] } } });
+    let shown = ["P 1006 (held up", "P 1006", "1006 is applied twice"];
+    check_service("check-then-put", &[100, 200, 300, 400, 500, 1_600, 4_000], &hold, &shown, &["1007"]);
+}
+
+#[test]
+fn a_split_shows_where_the_data_was_cut() {
+    let split = json!({ "at": "500ms", "for": "500ms", "fault": { "split": { "nodes": ["db"] } } });
+    check_service("short-read", &[100, 600], &split, &["of 7 bytes at first", "\" | \""], &[]);
 }

@@ -2,6 +2,7 @@
 
 pub mod bit_rate;
 pub mod figure;
+pub(crate) mod json_difference;
 pub mod sort;
 pub mod text;
 pub mod thread_pool;

@@ -27,6 +27,12 @@ impl InspectedState {
     }
 }
 
+/// Returns a node's data as JSON, or as the text of `Debug` if it has no such form. A panic gives `null`.
+pub(crate) fn to_json(data: &impl super::Data) -> Json {
+    let convert = || serde_json::to_value(data).unwrap_or_else(|_| Json::from(format!("{data:?}")));
+    catch_unwind(AssertUnwindSafe(convert)).unwrap_or_default()
+}
+
 /// Returns whether nodes of this type offer a state: the default, `()`, has no size. As a constant, this costs other nodes nothing.
 pub(crate) const fn offers_state<N: Node>() -> bool {
     const fn size_of_result<A, R>(_: &impl Fn(A) -> R) -> usize {

@@ -127,6 +127,8 @@ impl TraceEvent<'_> {
             TraceEvent::Stall { node, thread, .. } => (31, node.0, *thread),
             TraceEvent::Log(..)
             | TraceEvent::File(..)
+            | TraceEvent::ChangeLost(..)
+            | TraceEvent::Split(..)
             | TraceEvent::Wait { .. }
             | TraceEvent::Packet { .. } => {
                 unreachable!("annotations are no part of the digest")

@@ -82,9 +82,16 @@ pub enum TraceEvent<'a> {
     },
     /// The crash of a node at this instant has lost writes that were not synced.
     WritesLost(NodeId),
-    /// Like `WritesLost`, for a program with a simulated disk. The text says what is lost, such as "3 unsynced bytes of data/log". It has
-    /// no control characters, and is no part of the digest.
+    /// Like `WritesLost`, for a program with a simulated disk. The text lists all that is lost, separated by
+    /// "; ", such as "3 unsynced bytes of data/log". It has no control characters, and is no part of the digest.
     FilesLost(NodeId, &'a str),
+    /// A change of a node's durable state that the `WritesLost` before it has undone, such as "term: 2 -> 3".
+    /// The text has no control characters. It is an [annotation](TraceEvent::is_annotation).
+    ChangeLost(NodeId, &'a str),
+    /// A fault `split` cuts the TCP data that a program receives. The text says where, and has no control
+    /// characters. For a client of the node, it begins with a name such as "c3: ". It is an
+    /// [annotation](TraceEvent::is_annotation).
+    Split(NodeId, &'a str),
     /// A node writes a line to its log: a [note](crate::node::Context::note), or a line on a program's stderr. The text has no control characters.
     /// It follows the input that caused it. It is an [annotation](TraceEvent::is_annotation).
     Log(NodeId, &'a str),
@@ -133,7 +140,12 @@ impl TraceEvent<'_> {
     pub fn is_annotation(&self) -> bool {
         matches!(
             self,
-            TraceEvent::Log(..) | TraceEvent::File(..) | TraceEvent::Wait { .. } | TraceEvent::Packet { .. }
+            TraceEvent::Log(..)
+                | TraceEvent::File(..)
+                | TraceEvent::Wait { .. }
+                | TraceEvent::Packet { .. }
+                | TraceEvent::ChangeLost(..)
+                | TraceEvent::Split(..)
         )
     }
 }

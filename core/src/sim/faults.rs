@@ -226,7 +226,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let goes_down =
             host.down_faults == 1 && (matches!(host.state, NodeState::Up(_)) || self.now == Time::ZERO);
         let time = host.timestamp_after_inputs(self.now);
-        let (surviving, loses_writes) = surviving_disk.unzip();
+        let (surviving, lost_writes) = surviving_disk.unzip();
         let mut inbox = host.crash(surviving);
         self.counters.crashes += u64::from(goes_down);
         if loss == DataLoss::WholeDisk {
@@ -238,9 +238,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.faults.crashes.push((id, time));
             self.record_rare(TraceEvent::Crash(id), &());
         }
-        if loses_writes == Some(true) {
-            self.disks.counters.lossy_crashes += 1;
-            self.record_rare(TraceEvent::WritesLost(id), &());
+        if let Some(lost_writes) = lost_writes.flatten() {
+            self.record_lost_writes(id, &lost_writes);
         }
         if const { N::DURABILITY.needs_sync() } {
             self.lose_files(id, loss);

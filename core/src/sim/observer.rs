@@ -131,6 +131,9 @@ impl AttachedObserver<'_> {
         if self.log.is_empty() {
             return;
         }
+        for split in self.log.take_splits() {
+            self.observer.see(split.at, &TraceEvent::Split(split.node, &split.text));
+        }
         for line in self.log.take() {
             self.observer.see(line.at, &TraceEvent::Log(line.node, &line.text));
         }

@@ -84,6 +84,11 @@ fn compact_json(json: &str) -> String {
     }
 }
 
+/// Iterates over the losses that the text of a [`FilesLost`](crate::sim::TraceEvent::FilesLost) lists.
+pub(crate) fn split_losses(text: &str) -> impl Iterator<Item = &str> {
+    text.split("; ")
+}
+
 /// Describes the stall of a thread: "thread 3 stalls for 4 ms before write".
 pub(crate) fn describe_stall(thread: u32, call: &str, lasts: Span) -> String {
     format!("thread {thread} stalls for {} before {}", format_span(lasts), printable(call))

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use super::trace::{CHECKS, DROP_ANSWER, FILE, LOG, PACKET, WAIT};
+use super::trace::{CHANGE_LOST, CHECKS, DROP_ANSWER, FILE, LOG, PACKET, SPLIT, WAIT};
 use crate::base::id::{ClientId, NodeId};
 use crate::node::service::Service;
 use crate::node::wire::Payload;
@@ -80,6 +80,8 @@ impl<'a> EventFields<'a> {
             TraceEvent::Timer(node, _) => at_node("timer", node),
             TraceEvent::Event(node, body) => at_node("event", node).with_body(body),
             TraceEvent::Log(node, _) => at_node(LOG, node),
+            TraceEvent::ChangeLost(node, _) => at_node(CHANGE_LOST, node),
+            TraceEvent::Split(node, _) => at_node(SPLIT, node),
             TraceEvent::File(node, _) => at_node(FILE, node),
             TraceEvent::Wait { node, .. } => at_node(WAIT, node),
             TraceEvent::Packet { src, dst, body, .. } => {

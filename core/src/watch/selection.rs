@@ -16,6 +16,7 @@ use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem};
 
 pub(crate) mod analysis;
+mod arrivals;
 pub(crate) mod call_rows;
 pub(crate) mod candidates;
 mod causes;
@@ -23,8 +24,10 @@ pub(crate) mod choice;
 pub(crate) mod contrast;
 pub(crate) mod event_kind;
 mod fault_words;
+mod folding;
 pub(crate) mod identifiers;
 pub(crate) mod labels;
+mod last_steps;
 pub(crate) mod log_lines;
 mod mentions;
 mod repeats;
@@ -64,6 +67,8 @@ pub struct Focus {
     problem: Option<String>,
     /// Whether the problem is a failed check of a system file.
     pub is_check: bool,
+    /// Whether the problem may be that replicas differ in the end.
+    compares_replicas: bool,
     /// The text of the problem. A check that cites nothing may name an id or a key in it.
     pub sentence: String,
 }
@@ -88,6 +93,7 @@ impl Focus {
     /// Adds the [kind](Problem::kind) of the first problem. A panic, an exit or a failed check is no event of the run, so only this gives it a row.
     pub fn with_kind(mut self, kind: &str) -> Focus {
         self.is_check = ProblemKind::from_kind(kind) == Some(ProblemKind::Check);
+        self.compares_replicas = self.is_check || ProblemKind::from_kind(kind) == Some(ProblemKind::Disagree);
         // A check that cites only earlier requests has found the problem by itself.
         let is_late_check = self.is_check && self.cited.iter().all(|cited| cited.completed < self.until);
         let has_row = self.until.is_some() && (self.offending.is_none() || is_late_check) && !kind.is_empty();
@@ -138,6 +144,8 @@ pub struct Selection {
     pub rows: Vec<Row>,
     /// A line that counts what is not shown, or "" if everything is.
     pub omitted: String,
+    /// The log line with which a program has failed, as it was written.
+    pub fatal_line: Option<String>,
 }
 
 impl Selection {
@@ -164,6 +172,8 @@ pub struct Row {
     pub operation: Option<usize>,
     /// Whether the row shows the outcome that is wrong.
     pub is_offending: bool,
+    /// Whether the row shows the [fatal line](Selection::fatal_line).
+    pub is_fatal_line: bool,
     /// The state of each lane.
     pub states: Vec<LaneState>,
 }

@@ -9,17 +9,11 @@ use serde::Serialize;
 use serde_json::Value as Json;
 
 use crate::base::id::NodeId;
-use crate::base::text::format_count;
+use crate::base::json_difference::{Difference, Extent, find_differences, list_between, list_changes, show};
 use crate::node::inspection::InspectedState;
 use crate::sim::TraceEvent;
 
-mod difference;
 pub(crate) mod recorded;
-
-use difference::{Difference, find_differences, show};
-
-/// Maximum number of differences that are listed for one handler, or for two nodes.
-const MAX_DIFFERENCES: usize = 12;
 
 /// The last state of each node.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +22,7 @@ pub struct LastStates {
     states: BTreeMap<NodeId, Json>,
     roles: BTreeMap<NodeId, TypeId>,
     down: BTreeSet<NodeId>,
+    pub(crate) extent: Extent,
 }
 
 /// How the states of two nodes differ, in words.
@@ -54,10 +49,10 @@ impl LastStates {
         self.down.remove(&node);
         let lines = match self.states.get(&node) {
             Some(old) if old == state => return Vec::new(),
-            Some(old) => list(&find_differences(old, state), &Difference::describe_change),
+            Some(old) => list_changes(old, state, self.extent),
             // Its role offers no state.
             None if state.is_null() => return Vec::new(),
-            None => vec![show(Some(state))],
+            None => vec![show(state, self.extent)],
         };
         self.states.insert(node, state.clone());
         lines
@@ -79,18 +74,7 @@ impl LastStates {
             .max_by_key(|(_, differences)| differences.iter().map(Difference::size).sum::<usize>())?;
         Some(StateComparison {
             title: format!("How the states of {node} and {peer} differ in the end"),
-            lines: list(&differences, &|difference| difference.describe_between(*node, *peer)),
+            lines: list_between(&differences, [*node, *peer], self.extent),
         })
     }
-}
-
-fn list<'a>(differences: &[Difference<'a>], describe: &dyn Fn(&Difference<'a>) -> String) -> Vec<String> {
-    let mut lines: Vec<String> = differences.iter().take(MAX_DIFFERENCES).map(describe).collect();
-    if differences.len() > lines.len() {
-        lines.push(format!(
-            "and {}",
-            format_count((differences.len() - lines.len()) as u64, "more difference")
-        ));
-    }
-    lines
 }

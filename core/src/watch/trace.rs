@@ -28,6 +28,12 @@ pub(crate) const LOG: &str = "log";
 /// The `kind` of a line for an operation on a file.
 pub(crate) const FILE: &str = "file";
 
+/// The `kind` of a line for a change of a durable state that a crash has undone.
+pub(crate) const CHANGE_LOST: &str = "change_lost";
+
+/// The `kind` of a line for a place at which TCP data is cut.
+pub(crate) const SPLIT: &str = "split";
+
 /// The `kind` of a line for threads that wait.
 pub(crate) const WAIT: &str = "wait";
 
@@ -249,7 +255,10 @@ impl<W: Write> Tracer<W> {
                 self.push_json_field("what", fault);
             }
             TraceEvent::Start(_, incarnation) => self.push_u64_field("incarnation", incarnation.into()),
-            TraceEvent::Log(_, text) | TraceEvent::FilesLost(_, text) => self.push_json_field("text", text),
+            TraceEvent::Log(_, text)
+            | TraceEvent::FilesLost(_, text)
+            | TraceEvent::ChangeLost(_, text)
+            | TraceEvent::Split(_, text) => self.push_json_field("text", text),
             TraceEvent::File(_, operation) => {
                 self.push_json_field("call", operation.call.id());
                 self.push_json_field("path", &operation.path);

@@ -13,7 +13,7 @@ use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{
     describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
-    payload_type,
+    payload_type, split_losses,
 };
 use crate::watch::event_fields::{Endpoint, EventFields};
 use crate::watch::packets::{PacketReader, read_event};
@@ -125,6 +125,12 @@ impl<W: Write> Observer for Transcript<W> {
         if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
             fields.kind = "kill";
         }
+        if let TraceEvent::FilesLost(_, losses) = event {
+            for loss in split_losses(losses) {
+                self.write_line(&format_line(time, &fields, &self.names, loss));
+            }
+            return;
+        }
         let body = match (fields.body, packet.messages) {
             (Some(body), Some(text)) => {
                 format!("{} {}", payload_type(body), truncate_chars(&text, MAX_MESSAGES_CHARS))
@@ -195,7 +201,10 @@ fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>, body: Stri
         TraceEvent::Stall { thread, call, lasts, .. } => describe_stall(thread, call, lasts),
         TraceEvent::File(_, operation) => operation.to_string(),
         TraceEvent::Wait { waiter, awaited, since, .. } => describe_wait(waiter, awaited, since),
-        TraceEvent::Log(_, text) | TraceEvent::FilesLost(_, text) => text.to_owned(),
+        TraceEvent::Log(_, text)
+        | TraceEvent::FilesLost(_, text)
+        | TraceEvent::ChangeLost(_, text)
+        | TraceEvent::Split(_, text) => text.to_owned(),
         TraceEvent::Timer(_, timer) => printable(&format!("{timer:?}")),
         _ => match fields.dropped {
             Some(cause) if fields.body.is_some() => format!("{}: {body}", describe_drop(cause)),

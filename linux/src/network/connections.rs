@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 
 use super::packet::{Packet, PacketType};
 use super::ports::Reuse;
-use super::tcp::{Connection, Phase};
+use super::tcp::{Connection, DataCut, Phase};
 use super::{Endpoints, SocketId, UNBOUND};
 use crate::ptrace::memory::NANOS_PER_SECOND;
 
@@ -43,6 +43,7 @@ struct TimeWait {
 pub(super) enum Transition {
     Established(SocketId),
     Ended(SocketId, Box<Connection>),
+    Cut(DataCut),
 }
 
 fn to_key(endpoints: Endpoints) -> Key {
@@ -147,6 +148,7 @@ impl Connections {
                 self.deadlines.remove(&(deadline, key));
             }
             has_changed |= connection.exchange(now, outbox);
+            transitions.extend(connection.split.cuts.drain(..).map(Transition::Cut));
             self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
             if connection.phase == Phase::Established {
                 transitions.extend(connection.socket.map(Transition::Established));

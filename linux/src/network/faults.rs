@@ -43,6 +43,8 @@ pub(crate) struct ConnectionFaults {
     pub(super) dropped: BTreeSet<Endpoints>,
     /// The ids of the faults that have hit.
     pub(crate) hits: Vec<usize>,
+    /// The places at which splits have cut data.
+    pub(crate) cuts: Vec<super::DataCut>,
 }
 
 impl ConnectionFault {

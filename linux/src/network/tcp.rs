@@ -16,6 +16,7 @@ use super::{Endpoints, SocketId};
 mod split;
 mod timers;
 
+pub use split::DataCut;
 use split::Split;
 use timers::{Awaited, Expiry, Timers};
 pub(super) use timers::{Keepalive, Timeouts};
@@ -300,7 +301,7 @@ impl Connection {
 
     /// Acknowledges segments in order while there is room, and writes their data to the program's socket. Returns whether it has changed.
     fn deliver(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
-        self.split.expire(now);
+        self.split.expire(&self.undelivered, now);
         let mut has_changed = self.flush_undelivered();
         while self.has_room_for_next_segment()
             && let Some(segment) = self.reorder_buffer.swap_remove(&self.expected_seq)
@@ -312,7 +313,7 @@ impl Connection {
             (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
             self.has_received_close |= segment.kind == PacketType::Close;
             self.undelivered.extend_from_slice(&segment.data);
-            self.split.add(segment.data.len(), now);
+            self.split.add(&segment.data, now);
             has_changed |= self.flush_undelivered();
         }
         has_changed

@@ -64,6 +64,11 @@ impl Tracer {
         self.sockets.as_mut().map_or_else(Vec::new, |sockets| std::mem::take(&mut sockets.faults.hits))
     }
 
+    /// Returns the places at which received data has been cut since the last call.
+    pub fn take_cuts(&mut self) -> Vec<crate::DataCut> {
+        self.sockets.as_mut().map_or_else(Vec::new, |sockets| std::mem::take(&mut sockets.faults.cuts))
+    }
+
     /// Sets the step that waits for reads of the wall clock. Returns the one before, unless it has happened.
     pub fn replace_pending_step(&mut self, step: Option<PendingStep>) -> Option<PendingStep> {
         for process in self.node.processes.values_mut() {

@@ -27,6 +27,14 @@ crate::identifiers! {
         SyncAll = "sync_all",
         /// It calls sync_file_range, which makes nothing durable.
         SyncRange = "sync_file_range",
+        /// It first looks for a file, or opens it to read, after a power loss has undone a change of that file.
+        Read = "read",
+        /// It asks for an exclusive lock with flock. It may have to wait, or be refused.
+        Lock = "lock",
+        /// The same for a shared lock.
+        LockShared = "lock_shared",
+        /// It releases a lock with flock.
+        Unlock = "unlock",
     }
 }
 
@@ -91,6 +99,10 @@ impl fmt::Display for FileOperation {
             (FileCall::SyncFolder, _) => write!(f, "syncs the folder {path}"),
             (FileCall::SyncAll, _) => f.write_str("syncs all files"),
             (FileCall::SyncRange, _) => write!(f, "calls sync_file_range on {path}"),
+            (FileCall::Read, _) => write!(f, "tries to read {path}"),
+            (FileCall::Lock, _) => write!(f, "asks for a lock on {path}"),
+            (FileCall::LockShared, _) => write!(f, "asks for a shared lock on {path}"),
+            (FileCall::Unlock, _) => write!(f, "unlocks {path}"),
         }?;
         self.error.as_ref().map_or(Ok(()), |error| write!(f, ", which fails with {error}"))
     }

@@ -49,6 +49,8 @@ struct LastLines {
     kept: VecDeque<LogLine>,
     /// For each node, the time of its last line that was left out, and the number of such lines.
     left_out: BTreeMap<NodeId, (Time, u64)>,
+    /// Where faults have cut the TCP data of programs. These lines belong to no log.
+    splits: Vec<LogLine>,
 }
 
 impl LastLines {
@@ -77,6 +79,17 @@ impl LogQueue {
             lines.kept.push_back(LogLine { at, node, text });
             self.0.has_lines.store(true, Ordering::Relaxed);
         }
+    }
+
+    /// Adds a sentence that says where the TCP data of a program is cut.
+    pub fn push_split(&self, at: Time, node: NodeId, text: String) {
+        self.lock().splits.push(LogLine { at, node, text });
+        self.0.has_lines.store(true, Ordering::Relaxed);
+    }
+
+    /// Removes and returns the sentences about cut data. [`take`](LogQueue::take) discards them.
+    pub fn take_splits(&self) -> Vec<LogLine> {
+        std::mem::take(&mut self.lock().splits)
     }
 
     /// Returns whether no line waits.

@@ -162,7 +162,7 @@ pub trait Payload: fmt::Debug {
 }
 
 /// Why a message could not be sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum SendFailure {
     /// It would have waited too long for bandwidth.
     QueueFull,

@@ -343,6 +343,12 @@ impl<'a> Steps<'a> {
         })
     }
 
+    /// Returns whether a message of a shown call arrives on a lane at this time.
+    pub(in crate::packets) fn has_arrival(&self, lane: NodeId, at: Time) -> bool {
+        let mut legs = self.calls.iter().flat_map(|index| self.flows.calls[*index].legs());
+        legs.any(|leg| to_lane(leg.passage.dst) == lane && leg.passage.at == at)
+    }
+
     /// Returns whether a database answers a shown statement with an error at this time. Its log then only
     /// repeats that.
     pub(in crate::packets) fn has_sql_error(&self, node: NodeId, at: Time) -> bool {

@@ -1,7 +1,8 @@
 //! Chooses the flows that explain a failure.
 //!
-//! The main ones are those that the check cites or names. If there are none, they are those with the clearest
-//! sign of trouble. Other flows follow by what ties them to a main one. docs/reference/diagrams.md lists the
+//! The main ones are those that the check cites or names, or the one at whose input a node fails. If there are
+//! none, they are those with the clearest sign of trouble.
+//! Other flows follow by what ties them to a main one. docs/reference/diagrams.md lists the
 //! rules.
 
 use std::cmp::Reverse;
@@ -25,8 +26,6 @@ const MAX_RELATED: usize = 8;
 const MAX_CONCURRENT: usize = 32;
 /// Minimum pause between the load and the final requests.
 const MIN_SETTLE: Span = Span::from_millis(900);
-/// A request may have caused an exit or a forbidden line if it is at most this old.
-const MAX_AGE: Span = Span::from_secs(1);
 
 /// Flows by their indices, in each list the most telling first.
 #[derive(Debug, Default)]
@@ -122,8 +121,10 @@ pub(super) fn find_suspects(flows: &Flows<'_>, analysis: &Analysis<'_>) -> Suspe
     }
 
     if suspects.main.is_empty() && focus.cited.is_empty() && !focus.is_check {
-        suspects.main.extend(chooser.find_last_request());
-        return suspects;
+        suspects.main.extend(chooser.find_last_input());
+        if suspects.main.is_empty() {
+            return suspects;
+        }
     }
     if suspects.main.is_empty() {
         suspects.main = chooser.guess_main(&suspects.witnesses);
@@ -305,9 +306,24 @@ impl<'r, 'a> Chooser<'r, 'a> {
         pairs
     }
 
-    fn find_last_request(&self) -> Option<usize> {
-        let (flow, last) = self.list_active().rfind(|(_, profile)| profile.is_request())?;
-        (self.analysis.focus.until?.since(last.end) <= MAX_AGE).then_some(flow)
+    /// Returns the flow of the last input of the offending node. Of several in one instant, it is one with a value
+    /// of the fatal log line.
+    fn find_last_input(&self) -> Option<usize> {
+        let Analysis { focus, texts, fatal_line, .. } = self.analysis;
+        let line = fatal_line.map(|position| &*texts.at(position).label.head);
+        let values: IndexSet<&str> = line.into_iter().flat_map(find_values).collect();
+
+        let mut inputs = Vec::new();
+        for (flow, _) in self.list_active() {
+            let calls = self.flows.calls_of(flow).filter(|call| call.effect != Effect::Prepares);
+            for leg in calls.flat_map(Call::legs).filter(|leg| leg.has_arrived()) {
+                if focus.nodes.first().is_none_or(|node| *node == to_lane(leg.passage.dst)) {
+                    let has_value = find_values(leg.text).any(|value| values.contains(value));
+                    inputs.push(((leg.passage.at, has_value, leg.passage.serial), flow));
+                }
+            }
+        }
+        inputs.into_iter().max().map(|(_, flow)| flow)
     }
 
     /// Returns the flows with the clearest sign of trouble. Among equals, they have the values of the failed
@@ -422,7 +438,10 @@ impl<'r, 'a> Chooser<'r, 'a> {
                 writers.clone().filter(|(_, other)| other.start < main.start && other.has_data_of(main));
             signs.extend(earlier.next_back().map(|(flow, _)| (flow, Sign::Writes)));
             // A fault that has hit the cited request or its job explains enough.
-            let is_cited = matches!(main.source, Source::Request(index) if self.analysis.requests[index].cited.is_some());
+            let Analysis { focus, requests, .. } = self.analysis;
+            let is_last_input = focus.cited.is_empty() && !focus.is_check;
+            let is_cited = is_last_input
+                || matches!(main.source, Source::Request(index) if requests[index].cited.is_some());
             if !(is_cited
                 && (main.is_disturbed
                     || signs

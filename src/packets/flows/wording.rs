@@ -60,6 +60,7 @@ impl Steps<'_> {
             remark: self.list_remarks(step, format).join(", "),
             operation: request.map(|request| request.operation),
             is_offending: is_outcome && request.is_some_and(|request| request.role == Role::Offending),
+            is_fatal_line: false,
             states: Vec::new(),
         }
     }

@@ -45,13 +45,17 @@ function paintCluster(canvas, state, { value, node: selected = null, message = n
   return layout;
 }
 
+// Returns whether a program has failed with this log line.
+const isFatalLine = ({ logs, failure }, line) => logs.node[line] === failure?.node && logs.text[line] === failure.line;
+
 // Draws the last log line of a node below it, as wide as the nodes beside it allow.
 function paintLastLine({ canvas, run, state, points, radius }, node) {
   const [line] = state.latestLines(node, 1), [x, y] = points[node], hasCaption = state.troubles(node).some(Boolean);
   if (line === undefined) return;
   const beside = run.present.filter((other) => other !== node && Math.abs(points[other][1] - y) < 45);
   const maxWidth = Math.min(canvas.width / 2, ...beside.map((other) => Math.abs(points[other][0] - x)), 300) - 14;
-  canvas.label(run.logs.text[line], [x, y + radius + (hasCaption ? 30 : 20)], colours.quiet, { maxWidth, maxLines: 2 });
+  const colour = isFatalLine(run, line) ? colours.cut : colours.quiet;
+  canvas.label(run.logs.text[line], [x, y + radius + (hasCaption ? 30 : 20)], colour, { maxWidth, maxLines: 2 });
 }
 
 // Marks the node at which the run has failed. At the time of the failure, it also says what happened.

@@ -155,7 +155,8 @@ function showLogs() {
   const lastOfEach = () => run.present.flatMap((node) => state.latestLines(node, 1)).sort(ascending).slice(-25);
   const lines = selected === null ? lastOfEach() : state.latestLines(selected, view.value === null ? 20 : 4);
   const origin = (line) => `${seconds(at[line])}${selected === null ? ` ${nodeName(node[line])}` : ""} `;
-  const item = (line) => element("li", {}, element("span", { class: "quiet" }, origin(line)), text[line]);
+  const item = (line) =>
+    element("li", { class: isFatalLine(run, line) ? "fatal" : "" }, element("span", { class: "quiet" }, origin(line)), text[line]);
   const [from, until] = run.logPeriod.map((time) => seconds(time));
   const hint = state.hasLogs() ? "Nothing so far." : `The page has the log from ${from} to ${until}. For another time, use --until.`;
   const title = selected === null ? "The last log line of each node" : `The log of ${nodeName(selected)} until now`;

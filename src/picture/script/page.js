@@ -98,6 +98,8 @@ async function start() {
   listen();
   if (location.hash.length > 1) loadAddress();
   else setView({ ...run.open, at: run.open.at ?? worstTime(run.open.value) ?? run.open.from });
+  // The diagram of a system may be longer than the window.
+  if (view.at === run.failure?.at) document.querySelector(".steps .offending")?.scrollIntoView({ block: "nearest" });
   [onresize, onhashchange] = [repaint, loadAddress];
   for (const query of ["print", "(prefers-color-scheme: dark)"]) matchMedia(query).addEventListener("change", repaint);
   requestAnimationFrame(() => requestAnimationFrame(() => { page.dataset.painted = Math.round(performance.now()); }));

@@ -218,6 +218,7 @@ impl Clients {
         let clocks = process.to_own_clocks(site.machines.faults.apply_steps(place, now, clocks));
         let result = startup.and_then(|()| process.traced.step(clocks, input));
         site.machines.faults.end_step(&mut process.traced, place, ctx.host_time());
+        process.traced.report_splits(Some(name), &site.run.secrets, ctx);
         site.machines.record_gaps(me, &mut process.traced);
         // The simulator knows only the disks of nodes.
         if let Some(disks) = site.machines.disks.as_ref().filter(|disks| disks.take_new_syncs(host) > 0) {

@@ -50,6 +50,10 @@ impl Secrets {
         secrets
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub(crate) fn add(&mut self, secret: &str) {
         if secret.len() < MIN_BYTES {
             return;

@@ -30,6 +30,7 @@ mod machines;
 mod pool;
 mod probe;
 mod python_sources;
+mod splits;
 mod stalls;
 mod startup;
 

@@ -15,20 +15,20 @@ use unicode_width::UnicodeWidthStr as _;
 use crate::support::few_or_many;
 
 /// A register that answers at once, and copies writes around a ring. Each message and log line names its chain and its place in it.
-struct Ring {
+pub(super) struct Ring {
     keys: BTreeMap<Value, Value>,
     chains: u32,
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Message {
+pub(super) enum Message {
     Copy { chain: u32, place: u32, key: Value, value: Value },
     Beat,
 }
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-struct NoConfig {}
+pub(super) struct NoConfig {}
 
 impl Ring {
     fn store(&mut self, chain: u32, place: u32, key: Value, value: Value, ctx: &mut Context<'_, Self>) {

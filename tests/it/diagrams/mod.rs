@@ -11,8 +11,10 @@ use crate::support::root;
 
 mod connections;
 mod laws;
+mod replicas;
 mod scripted;
 mod services;
+mod truth;
 
 /// Returns the diagram of a run of `flood` on a line of nodes, in which n0 broadcasts 3.
 fn flood(nodes: u32, retry: &str, fault: &str) -> String {

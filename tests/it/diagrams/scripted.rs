@@ -162,21 +162,21 @@ fn heartbeats_give_way_to_what_is_new() {
     let (script, focus) = change_of_leader();
     expect![[r#"
         .
-                   n0     n1     n2  ● client's request  ▪ node's log
-           5.00 s  │      │      │  n0 is cut off  (132 messages dropped)
-           6.45 s  │      ▪      │  WARN no leader, taking over in term 2
-                   │      ▪      │  heartbeat 32  (x39, until 14.05 s)
-                   │╳─────┼─────▶│  append commit 0, round 32, term 2  (dropped to n0, x39, until 14.05 s)
-                   ┆      ┆      ┆  3.65 s later
-          10.10 s  │      │      ●  write key 0 = 4
-                   │      │◀─────┤  forward key 0, value 4
-                   │╳─────┼─────▶│  append commit 0, entries [{key 0, value 4}], term 2  (dropped to n0)
-                   │      │◀─────┤  ack term 2
-                   │      ●      │  write key 0 = 4 → ok
-                   ┆      ┆      ┆  4 s later
-          14.10 s  ●      │      │  read key 0
-                   ▪      │      │  lease is valid, reading locally
-                   ●      │      │  read key 0 → null  ✗
+                   n0    n1    n2  ● client's request  ▪ node's log
+           5.00 s  │     │     │  n0 is cut off  (132 messages dropped)
+           6.45 s  │     ▪     │  WARN no leader, taking over in term 2
+                   │     ▪     │  heartbeat 32..70  (x39, until 14.05 s)
+                   │╳────┼────▶│  append commit 0, round 32..70, term 2  (dropped to n0, x39, until 14.05 s)
+                   ┆     ┆     ┆  3.65 s later
+          10.10 s  │     │     ●  write key 0 = 4
+                   │     │◀────┤  forward key 0, value 4
+                   │╳────┼────▶│  append commit 0, entries [{key 0, value 4}], term 2  (dropped to n0)
+                   │     │◀────┤  ack term 2
+                   │     ●     │  write key 0 = 4 → ok
+                   ┆     ┆     ┆  4 s later
+          14.10 s  ●     │     │  read key 0
+                   ▪     │     │  lease is valid, reading locally
+                   ●     │     │  read key 0 → null  ✗
                    not shown: 140 messages, 70 log lines
     "#]]
     .assert_eq(&script.draw(&focus, 100, 16));
@@ -186,7 +186,7 @@ fn heartbeats_give_way_to_what_is_new() {
 fn the_first_heartbeat_of_a_new_leader_keeps_all_its_fields() {
     let (script, focus) = change_of_leader();
     let text = script.draw(&focus, 80, 16);
-    assert!(text.contains("append commit 0, round 32, term 2") && !text.contains("round 1,"), "{text}");
+    assert!(text.contains("append commit 0, round 32..70, term 2") && !text.contains("round 1."), "{text}");
 }
 
 #[test]
@@ -212,6 +212,9 @@ fn a_narrow_terminal_gets_a_list() {
            5.00 s  n0 is cut off  (132 messages dropped)
            6.45 s  n1 ▪ WARN no leader, taking over
                      in term 2
+                   n1 → n0, n2: append commit 0,
+                     round 32..70, term 2  (dropped to
+                     n0, x39, until 14.05 s)
           10.10 s  n2 ● write key 0 = 4
                    n2 → n1: forward key 0, value 4
                    n1 → n0, n2: append commit 0,
@@ -219,10 +222,8 @@ fn a_narrow_terminal_gets_a_list() {
                      term 2  (dropped to n0)
                    n2 → n1: ack term 2
                    n1 ● write key 0 = 4 → ok
-          14.10 s  n0 ● read key 0
-                   n0 ▪ lease is valid, reading locally
-                   n0 ● read key 0 → null  ✗
-                   not shown: 218 messages, 109 log
+          14.10 s  n0 ● read key 0 → null  ✗
+                   not shown: 140 messages, 110 log
                    lines
     "#]]
     .assert_eq(&script.draw(&focus, 48, 16));
@@ -270,7 +271,7 @@ fn a_minute_of_probes_does_not_hide_the_one_packet_that_differs() {
         .
                     n0     n1     n2
            0.001 s  ●      │      │  write key 0 = 4 → ok
-           1.000 s  ├─────▶│      │  GET /probe?at=1  (x59, until 59.000 s)
+           1.000 s  ├─────▶│      │  GET /probe?at=1..59  (x59, until 59.000 s)
                     ┆      ┆      ┆  29.5 s later
           30.500 s  │◀─────┤      │  udp:7 9 bytes, "reset", 0x00ff
                     ┆      ┆      ┆  29.5 s later
@@ -559,4 +560,33 @@ fn a_line_during_a_request_at_time_0_is_no_part_of_the_start() {
         .answer(0);
     let text = script.draw(&script.focus(), 100, 12);
     assert!(text.contains("using the cache") && !text.contains("starting"), "{text}");
+}
+
+#[test]
+fn one_drop_does_not_get_the_count_of_the_copies_that_arrive() {
+    let mut script = Script::default();
+    let beat = json!({ "type": "beat" });
+    script.at(1).write(0).answer(0).at(1_000).deliver(0, 1, &beat).cut(0, 2, &beat);
+    for second in 2..20 {
+        script.at(1_000 * second).deliver(0, 1, &beat).deliver(0, 2, &beat);
+    }
+    script.at(20_000).read(2).answer(2);
+    let text = script.draw(&script.focus(), 100, 50);
+    assert!(text.contains("beat  (dropped to n2)\n"), "{text}");
+}
+
+#[test]
+fn the_outcome_of_a_flow_follows_all_its_requests() {
+    let mut script = Script::default();
+    let flow = json!({
+        "type": "POST /carts, GET /total", "method": "POST", "path": "/carts", "body": "a long list of things to buy",
+        "then": [{ "type": "GET /total", "method": "GET", "path": "/total" }],
+    });
+    script
+        .ask(0, &flow, ["POST /carts a long list of things to..", "200 7"])
+        .at(5)
+        .log(0, "adding up")
+        .answer(0);
+    let text = script.draw(&script.focus(), 200, 12);
+    assert!(text.contains("to buy, then GET /total → 200 7"), "{text}");
 }

@@ -5,7 +5,9 @@ use std::collections::VecDeque;
 use super::DataLoss;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
+use crate::base::json_difference::{Extent, list_changes};
 use crate::base::time::{Span, Time};
+use crate::node::inspection::to_json;
 use crate::node::kernel::KernelEvent;
 use crate::node::program_disks::SyncOutcome;
 use crate::node::torn_writes::{CrashStates, mix_files, pick_version};
@@ -13,8 +15,11 @@ use crate::node::{Durability, EventOf, Node, Outbox, SyncRequest};
 use crate::sim::fault::Activity;
 use crate::sim::pending::ScheduledEvent;
 use crate::sim::untouched_faults::Contact;
-use crate::sim::{Sim, TraceEvent};
+use crate::sim::{Observer as _, Sim, TraceEvent};
 use crate::workload::EventCollector;
+
+/// The changes that a crash has undone, in words. They are listed only for an observer that wants annotations.
+pub(crate) struct LostWrites(Vec<String>);
 
 /// The disk of a node that is up.
 #[derive(Debug)]
@@ -172,11 +177,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the state that survives a crash now, and whether it lacks any writes. `None` if the node is down or loses its whole disk.
-    pub(crate) fn surviving_state(&mut self, id: NodeId, loss: DataLoss) -> Option<(N::Durable, bool)> {
+    /// Returns the state that survives a crash now, and the writes that it lacks. `None` if the node is down or loses its whole disk.
+    pub(crate) fn surviving_state(
+        &mut self,
+        id: NodeId,
+        loss: DataLoss,
+    ) -> Option<(N::Durable, Option<LostWrites>)> {
         let disk = self.hosts[id.index()].cold_state_mut().disk.take()?;
         let mut versions = disk.into_versions(self.node(id)?);
         let latest_hash = hash_of(versions.last()?);
+        let is_watched = self.observer.as_ref().is_some_and(|attached| attached.observer.wants_logs());
+        let latest = if is_watched { versions.last().map(to_json) } else { None };
         let stream = &mut self.disks.key(id, self.now).stream();
         let state = match loss {
             DataLoss::Nothing => versions.pop()?,
@@ -190,7 +201,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             DataLoss::AllButState(number) => CrashStates::new(versions, N::DURABILITY).get(number),
             DataLoss::WholeDisk => return None,
         };
-        let loses_writes = hash_of(&state) != latest_hash;
-        Some((state, loses_writes))
+        if hash_of(&state) == latest_hash {
+            return Some((state, None));
+        }
+        let changes = latest.map(|latest| list_changes(&to_json(&state), &latest, Extent::Whole));
+        Some((state, Some(LostWrites(changes.unwrap_or_default()))))
+    }
+
+    /// Counts and reports a crash that has lost writes.
+    pub(crate) fn record_lost_writes(&mut self, id: NodeId, LostWrites(changes): &LostWrites) {
+        self.disks.counters.lossy_crashes += 1;
+        self.record_rare(TraceEvent::WritesLost(id), &());
+        for change in changes {
+            self.notify_observer(TraceEvent::ChangeLost(id, change));
+        }
     }
 }

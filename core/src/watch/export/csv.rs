@@ -37,7 +37,10 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         TraceEvent::Timer(_, timer) => format!("{timer:?}"),
         TraceEvent::File(_, operation) => operation.to_string(),
         TraceEvent::Wait { waiter, awaited, since, .. } => describe_wait(waiter, awaited, since),
-        TraceEvent::Log(_, text) | TraceEvent::FilesLost(_, text) => text.to_owned(),
+        TraceEvent::Log(_, text)
+        | TraceEvent::FilesLost(_, text)
+        | TraceEvent::ChangeLost(_, text)
+        | TraceEvent::Split(_, text) => text.to_owned(),
         _ => body.unwrap_or_default(),
     };
     let (type_name, body) = (csv_field(&type_name), csv_field(&body));

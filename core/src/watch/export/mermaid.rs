@@ -143,6 +143,10 @@ impl Diagram {
             TraceEvent::Log(node, text) => {
                 self.add_log(now, *node, &format!("logs: {}", truncate_chars(text, MAX_LOG_CHARS)))
             }
+            TraceEvent::ChangeLost(node, text) => {
+                self.add_log(now, *node, &format!("loses {}", truncate_chars(text, MAX_LOG_CHARS)))
+            }
+            TraceEvent::Split(node, text) => self.add_log(now, *node, text),
             TraceEvent::File(node, operation) => self.add_log(now, *node, &operation.to_string()),
             TraceEvent::Wait { node, waiter, awaited, since } => {
                 self.add_log(now, *node, &describe_wait(waiter, awaited, *since))

@@ -144,7 +144,10 @@ impl PerfettoEncoder {
             }
             TraceEvent::Synced { node, .. } => self.add_marker(now, node, "synced"),
             TraceEvent::WritesLost(node) => self.add_marker(now, node, "loses unsynced writes"),
-            TraceEvent::FilesLost(node, text) => self.add_marker(now, node, &format!("loses {text}")),
+            TraceEvent::FilesLost(node, text) | TraceEvent::ChangeLost(node, text) => {
+                self.add_marker(now, node, &format!("loses {text}"))
+            }
+            TraceEvent::Split(node, text) => self.add_marker(now, node, text),
             TraceEvent::Stall { node, thread, call, lasts } => {
                 self.add_marker(now, node, &describe_stall(thread, call, lasts));
             }

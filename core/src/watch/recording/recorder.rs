@@ -471,6 +471,13 @@ impl Observer for Recorder {
                 self.current_input = (*node, CurrentInput::Other);
             }
             TraceEvent::Event(node, event) => self.record_event(now, *node, *event),
+            TraceEvent::ChangeLost(node, text) => {
+                let text = format!("loses the unsynced write `{text}`");
+                self.activity.push(now, *node, &text, self.recording.messages.len() as u32)
+            }
+            TraceEvent::Split(node, text) => {
+                self.activity.push(now, *node, text, self.recording.messages.len() as u32)
+            }
             TraceEvent::File(node, operation) => {
                 self.activity.push(now, *node, &operation.to_string(), self.recording.messages.len() as u32)
             }

@@ -1,12 +1,14 @@
 //! What is known about the events of a run up to its violation, before any of them is chosen.
 
+use super::arrivals::find_arrivals;
 use super::causes::{Origin, find_origins};
 use super::contrast::{Contrast, FEW};
 use super::event_kind::{EventKind, has_digit, words};
 use super::identifiers::{find_owners, find_request_ids};
 use super::labels::{Content, Labeller};
+use super::last_steps::{find_fatal_line, find_last_inputs};
 use super::mentions::{Written, find_mentions, may_contain};
-use super::repeats::{Series, find_series};
+use super::repeats::{Repeats, find_repeats};
 use super::texts::{Texts, find_numbers};
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome, Timeline};
 use super::{Focus, LaneState, Tally};
@@ -85,11 +87,17 @@ pub struct Analysis<'a> {
     /// The position of the first fault, or of the first cited request of the load. What happens before it is harmless.
     pub(super) first_disturbance: usize,
     pub(super) contrast: Contrast,
-    /// Whether each event carries a followed value, or what a cited request wrote.
-    pub mentions: Vec<bool>,
+    /// For each event, the indices of the followed writes that it carries.
+    pub(super) mentions: Vec<Vec<usize>>,
+    /// The positions of the messages with which the followed writes first reach the compared replicas.
+    pub(super) arrivals: Vec<usize>,
+    /// The position of the log line with which a program fails.
+    pub fatal_line: Option<usize>,
+    /// The positions of the input at which the offending node fails, and of its causes.
+    pub(super) last_inputs: Vec<usize>,
     /// The positions of the inputs that cause rare log lines.
     pub(super) triggers: IndexSet<usize>,
-    pub(super) series: Vec<Series>,
+    pub(super) repeats: Repeats,
     /// A message that takes longer than this is late.
     pub usual_latency: Span,
     pub(super) total: Tally,
@@ -151,7 +159,10 @@ impl<'a> Analysis<'a> {
             first_disturbance,
             mentions: find_mentions(entries, &texts, &followed),
             triggers: find_triggers(entries, &texts, &origins),
-            series: Vec::new(),
+            arrivals: Vec::new(),
+            fatal_line: None,
+            last_inputs: Vec::new(),
+            repeats: Repeats::default(),
             usual_latency,
             total: timeline.discarded,
             holders: IndexMap::default(),
@@ -163,11 +174,12 @@ impl<'a> Analysis<'a> {
             origins,
             chains,
         };
-        let Analysis { texts, triggers, contrast, request_ids, .. } = &analysis;
-        analysis.series =
-            find_series(entries, texts, request_ids, triggers, &contrast.novelties, &|position| {
-                analysis.request_behind(position)
-            });
+        analysis.arrivals = find_arrivals(&analysis, &followed);
+        analysis.fatal_line = find_fatal_line(&analysis);
+        analysis.last_inputs = find_last_inputs(&analysis);
+        let mut landmarks = analysis.triggers.clone();
+        landmarks.extend(analysis.arrivals.iter().chain(&analysis.fatal_line).chain(&analysis.last_inputs));
+        analysis.repeats = find_repeats(&analysis, &landmarks);
         for (position, Entry { event, .. }) in entries.iter().enumerate() {
             analysis.total.add(event, 1);
             let receiver = match *event {
@@ -179,11 +191,16 @@ impl<'a> Analysis<'a> {
                 Event::Message(envelope, Fate::Delivered) => envelope.dst,
                 _ => continue,
             };
-            if analysis.mentions[position] {
+            if analysis.has_mention(position) {
                 analysis.holders.entry(receiver).or_insert(position);
             }
         }
         analysis
+    }
+
+    /// Returns whether an event carries a followed value, or what a cited request wrote.
+    pub fn has_mention(&self, position: usize) -> bool {
+        !self.mentions[position].is_empty()
     }
 
     /// Returns the index of the request that an event serves, if that request matters.
@@ -241,24 +258,16 @@ impl<'a> Analysis<'a> {
                 .get(&node)
                 .is_some_and(|since| *since <= position && self.entries[*since].at <= until)
         };
-        !self.values.is_empty()
-            && self.texts.at(position).content == Content::Readable
-            && has_value(envelope.src, envelope.sent)
+        has_value(envelope.src, envelope.sent)
             && !has_value(envelope.dst, Time::MAX)
-            && !self.focus.values.iter().any(|value| may_contain(&self.entries[position].body, value))
+            && self.lacks_values(position)
     }
 
-    /// Returns whether each message of a series [withholds](Analysis::withholds_value) the followed values.
-    pub(super) fn always_withholds_value(&self, series: &Series) -> bool {
-        let stream = |position: usize| match self.entries[position].event {
-            Event::Message(envelope, Fate::Delivered) => {
-                Some((envelope.src, envelope.dst, self.texts.at(position).template))
-            }
-            _ => None,
-        };
-        let first = stream(series.position);
-        let mut members = (series.position..=series.last).filter(|position| stream(*position) == first);
-        members.all(|position| self.withholds_value(position))
+    /// Returns whether there are followed values, and a message certainly has none of them.
+    pub(super) fn lacks_values(&self, position: usize) -> bool {
+        !self.values.is_empty()
+            && self.texts.at(position).content == Content::Readable
+            && !self.focus.values.iter().any(|value| may_contain(&self.entries[position].body, value))
     }
 
     /// Returns the followed values that the successful response at `position` lacks.
@@ -310,13 +319,35 @@ impl<'a> Analysis<'a> {
 
     /// Returns whether a later crash loses data of the file on which a node operates at `position`. Files in /var/log do not count.
     pub fn is_lost_later(&self, node: NodeId, position: usize) -> bool {
-        let words = self.entries[position].body.split([' ', ',']);
-        let paths = words.filter(|word| word.contains('/') && !word.starts_with("/var/log/"));
-        self.lives.get(&node).into_iter().flatten().any(|(later, life)| {
-            *later > position
-                && *life == Life::LosesWrites
-                && paths.clone().any(|path| self.entries[*later].body.contains(path))
-        })
+        let operation = &self.entries[position];
+        let mut lives = self.lives.get(&node).into_iter().flatten();
+        !operation.paths.iter().any(|path| path.starts_with("/var/log/"))
+            && lives.any(|(later, life)| {
+                *later > position
+                    && *life == Life::LosesWrites
+                    && operation.is_on_file_of(&self.entries[*later].body)
+            })
+    }
+
+    /// Returns the positions at which a node reads files that have lost changes at `loss`, the latest first.
+    pub(super) fn list_reads_after(&self, loss: usize) -> Vec<usize> {
+        let Entry { event, body, .. } = &self.entries[loss];
+        let is_read = |position: &usize| {
+            let entry = &self.entries[*position];
+            matches!(entry.event, Event::Note(node, Note::File { reads: true, .. }) if event.actor() == Some(node))
+                && entry.is_on_file_of(body)
+        };
+        (loss..self.entries.len()).rev().filter(is_read).collect()
+    }
+
+    /// Returns what a crash has lost at this position, first the changes of files that its node then reads.
+    pub(super) fn list_losses(&self, position: usize) -> Vec<&'a str> {
+        let reads = self.list_reads_after(position);
+        let mut losses: Vec<&str> = self.entries[position].body.lines().collect();
+        losses.sort_by_cached_key(|loss| {
+            reads.iter().position(|read| self.entries[*read].is_on_file_of(loss)).unwrap_or(usize::MAX)
+        });
+        losses
     }
 
     /// Returns the position at which a node that stops or pauses at `position` runs again.
@@ -423,8 +454,13 @@ fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[S
     };
     let writes = requests.iter().filter(|request| request.is_write());
     if values.is_empty() {
-        let cited = writes.filter(|request| request.role >= Role::Cited);
-        return cited
+        let mut chosen: Vec<&Request> =
+            writes.clone().filter(|request| request.role >= Role::Cited).collect();
+        if chosen.is_empty() && focus.compares_replicas {
+            chosen = find_differing_writes(writes.collect(), texts, focus);
+        }
+        return chosen
+            .into_iter()
             .map(|request| Written { since: request.invoke, values: numbers_of(request), text: None })
             .collect();
     }
@@ -442,6 +478,27 @@ fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[S
         })
     };
     values.iter().filter_map(find_write).collect()
+}
+
+/// Returns all writes if there are few, and otherwise those with the numbers in which two cited reads differ.
+fn find_differing_writes<'a>(writes: Vec<&'a Request>, texts: &Texts, focus: &Focus) -> Vec<&'a Request> {
+    if writes.len() <= FEW_WRITES {
+        return writes;
+    }
+    let [first, second] = &focus.cited[..] else { return Vec::new() };
+    let [first, second] = [first, second]
+        .map(|read| Vec::from_iter(find_numbers(&read.outcome_text).iter().map(|number| number.value)));
+    let mut differing: IndexSet<u64> = first.iter().chain(&second).copied().collect();
+    differing.retain(|value| first.contains(value) != second.contains(value));
+    if differing.is_empty() {
+        differing.extend(first.iter().zip(&second).filter(|(a, b)| a != b).flat_map(|(a, b)| [*a, *b]));
+    }
+
+    // The last number of a request is usually its value.
+    let differs = |write: &&Request| {
+        texts.at(write.invoke).numbers.last().is_some_and(|number| differing.contains(&number.value))
+    };
+    writes.into_iter().rev().filter(differs).take(FEW_WRITES).collect()
 }
 
 fn find_triggers(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexSet<usize> {

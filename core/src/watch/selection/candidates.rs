@@ -75,12 +75,12 @@ fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
     let mut candidates: Vec<Candidate> = Vec::new();
     // For each send: the index of its candidate, and its receivers.
     let mut sends: IndexMap<_, (usize, IndexSet<NodeId>)> = IndexMap::default();
-    for series in &analysis.series {
+    for series in &analysis.repeats.series {
         let position = series.position;
         let Entry { event, body, .. } = &entries[position];
         let (subject, nodes) = match *event {
             Event::Note(_, Note::Log)
-                if contrast.banners.contains(&position)
+                if (contrast.banners.contains(&position) && analysis.fatal_line != Some(position))
                     || focus.quoted_lines.iter().any(|line| line == body.trim()) =>
             {
                 continue;

@@ -67,6 +67,7 @@ pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
                 | Note::BeginsSync
                 | Note::Stalls(_)
                 | Note::File { .. }
+                | Note::Split
                 | Note::Waits,
             ) => (effect_of(node, *at), None),
             // These continue what the node was doing, however long the service or the disk takes.

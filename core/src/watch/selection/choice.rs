@@ -15,7 +15,7 @@ use crate::base::id::NodeId;
 const ROWS_FOR_ALL: usize = 40;
 /// A stage ends when this many candidates have not fitted. One that shares a row may still fit when others do not.
 const MAX_MISFITS: usize = 24;
-/// Maximum number of rows for one kind of operation on one file. Many servers write periodically.
+/// Maximum number of rows for one kind of operation on one file, and for the splits at one node. Many servers write periodically.
 const MAX_EQUAL_FILE_ROWS: usize = 3;
 /// In a cluster of up to this many nodes, any node may have a lane. Larger ones get one more lane than this.
 pub(super) const SMALL_CLUSTER: usize = 5;
@@ -67,7 +67,9 @@ impl<'a> Choice<'a, '_> {
 
     fn has_enough_like(&self, candidate: &Candidate) -> bool {
         let to_key = |candidate: &Candidate| match candidate.subject {
-            Subject::Note(node, Note::File { kind, .. }, _) => Some((node, kind)),
+            Subject::Note(node, Note::File { .. } | Note::Split, _) => {
+                Some((node, self.analysis.texts.at(candidate.position).kind))
+            }
             _ => None,
         };
         let key = to_key(candidate);

@@ -320,8 +320,26 @@ pub(super) fn is_http_request(body: &str) -> bool {
     serde_json::from_str::<Fields<'_>>(body).is_ok_and(|fields| label_http(&fields).is_some())
 }
 
-/// Labels a request or a response of the built-in HTTP client.
+/// Returns whether a body is a flow of the built-in HTTP client with several requests.
+pub(super) fn is_http_flow(body: &str) -> bool {
+    is_http_request(body)
+        && serde_json::from_str::<Fields<'_>>(body).is_ok_and(|fields| fields.contains_key("then"))
+}
+
+/// Labels a request, a flow or a response of the built-in HTTP client. The head of a flow names all its requests,
+/// because its outcome is that of the last one.
 fn label_http(fields: &Fields<'_>) -> Option<Label> {
+    let first = label_http_message(fields)?;
+    let Some(then) = fields.get("then") else { return Some(first) };
+    let steps: Vec<Fields<'_>> = serde_json::from_str(then.get()).unwrap_or_default();
+    let describe = |step: &Fields<'_>| {
+        let words = ["method", "path", "body"].into_iter().filter_map(|key| as_string(step.get(key)?.get()));
+        format!(", then {}", short_text(Vec::from_iter(words).join(" ").trim()))
+    };
+    Some(Label::plain(first.to_string() + &steps.iter().map(describe).collect::<String>()))
+}
+
+fn label_http_message(fields: &Fields<'_>) -> Option<Label> {
     let string = |key: &str| as_string(fields.get(key)?.get());
     let head = match string("type")?.as_str() {
         "http_ok" => fields.get("status")?.get().to_owned(),

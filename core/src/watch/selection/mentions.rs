@@ -47,8 +47,8 @@ pub(super) fn may_contain(body: &str, value: &Value) -> bool {
         && value.split(|c: char| !c.is_ascii_alphabetic()).all(|letters| data.contains(letters))
 }
 
-/// Returns for each entry whether it carries one of `followed`: its only number, or two of its numbers.
-pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<bool> {
+/// Returns for each entry the indices in `followed` of what it carries: the only number, or two of the numbers.
+pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<Vec<usize>> {
     let (mut requested, mut request_names) = (IndexSet::default(), IndexSet::default());
     // Names that hold other numbers too, and followed numbers that appeared before any request had them.
     let (mut foreign_names, mut premature) = (IndexSet::default(), IndexSet::default());
@@ -83,7 +83,8 @@ pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Writte
             Some(value) => text.label.fields.iter().any(|field| field.contains(value.as_str())),
             None => written.values.iter().filter(has).count() >= written.values.len().clamp(1, 2),
         };
-        matches!(text.content, Content::Readable | Content::Words) && followed.iter().any(carries)
+        let is_readable = matches!(text.content, Content::Readable | Content::Words);
+        Vec::from_iter((0..followed.len()).filter(|index| is_readable && carries(&followed[*index])))
     };
     (0..entries.len()).map(mentions).collect()
 }

@@ -2,13 +2,14 @@
 //!
 //! A *stream* is what one node says with one template, to one receiver, with one fate. An event repeats the previous one of its stream
 //! if it follows at the usual pace, and differs only in numbers that change nearly every time, such as a sequence number.
-//! Events with the ids of different requests are never in one stream.
+//! Events with the ids of different requests are never in one stream, and those that carry different writes
+//! never in one series.
 
+use super::analysis::Analysis;
 use super::contrast::Novelty;
-use super::event_kind::EventKind;
 use super::identifiers::find_values;
 use super::labels::Content;
-use super::texts::{Text, Texts};
+use super::texts::Text;
 use super::timeline::{Entry, Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
@@ -28,46 +29,54 @@ pub struct Series {
     pub position: usize,
     /// The number of events, with the first.
     pub count: usize,
-    /// The position of the last one.
-    pub last: usize,
     /// Whether a periodic timer caused it, as far as its time shows.
     pub(super) is_on_schedule: bool,
+}
+
+/// All series of a run.
+#[derive(Debug, Default)]
+pub(super) struct Repeats {
+    /// The series, in order of position.
+    pub(super) series: Vec<Series>,
+    /// For each event that is repeated, the position of its next repeat.
+    next: IndexMap<usize, usize>,
+}
+
+impl Repeats {
+    /// Iterates over the positions of the events of a series.
+    pub(super) fn list_members(&self, series: &Series) -> impl Iterator<Item = usize> + use<'_> {
+        std::iter::successors(Some(series.position), |position| self.next.get(position).copied())
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Stream {
     node: NodeId,
-    receiver: Option<(NodeId, bool)>,
-    template: EventKind,
+    receiver: Option<(NodeId, Fate)>,
+    note: Option<Note>,
+    frame: u64,
     /// The hash of the ids of requests that its events have.
     ids: u64,
 }
 
-/// Returns all series in order of position. `request_behind` returns the request that an event serves: such an event begins a series.
-/// So does each of `triggers`, the positions of events with an unusual effect.
-pub(super) fn find_series(
-    entries: &[Entry],
-    texts: &Texts,
-    request_ids: &IndexMap<&str, usize>,
-    triggers: &IndexSet<usize>,
-    novelties: &[Option<Novelty>],
-    request_behind: &dyn Fn(usize) -> Option<usize>,
-) -> Vec<Series> {
+/// Returns all series. An event that serves a request begins one, and so does each of `landmarks`.
+pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>) -> Repeats {
+    let Analysis { entries, texts, request_ids, .. } = analysis;
     let mut streams: IndexMap<Stream, Vec<usize>> = IndexMap::default();
-    let mut all = Vec::new();
+    let mut repeats = Repeats::default();
     let mut restarts: IndexMap<NodeId, Vec<usize>> = IndexMap::default();
     for (position, entry) in entries.iter().enumerate() {
-        let Text { template, content, .. } = *texts.at(position);
-        let (node, receiver) = match entry.event {
+        let Text { frame, content, .. } = *texts.at(position);
+        let (node, receiver, note) = match entry.event {
             Event::Message(..) if content == Content::TcpControl => continue,
             Event::Message(_, Fate::Delivered) if content == Content::TcpOpen => continue,
-            Event::Message(envelope, fate) => (envelope.src, Some((envelope.dst, fate == Fate::Delivered))),
-            // Stalls and waits do not repeat each other, and the order of file operations matters.
-            Event::Note(_, Note::Stalls(_) | Note::Waits | Note::File { .. }) => {
-                all.push(Series { position, count: 1, last: position, is_on_schedule: false });
+            Event::Message(envelope, fate) => (envelope.src, Some((envelope.dst, fate)), None),
+            // Stalls, waits and splits do not repeat each other, and the order of file operations matters.
+            Event::Note(_, Note::Stalls(_) | Note::Waits | Note::Split | Note::File { .. }) => {
+                repeats.series.push(Series { position, count: 1, is_on_schedule: false });
                 continue;
             }
-            Event::Note(node, _) => (node, None),
+            Event::Note(node, note) => (node, None, Some(note)),
             Event::Life(node, Life::Restarts) => {
                 restarts.entry(node).or_default().push(position);
                 continue;
@@ -78,28 +87,30 @@ pub(super) fn find_series(
         let values = label.fields.iter().chain([&label.head]).flat_map(|text| find_values(text));
         let ids =
             values.filter(|value| request_ids.contains_key(*value)).fold(0, |hash, id| hash_of(&(hash, id)));
-        streams.entry(Stream { node, receiver, template, ids }).or_default().push(position);
+        streams.entry(Stream { node, receiver, note, frame, ids }).or_default().push(position);
     }
+
     for (stream, positions) in &streams {
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
-        let phase =
-            |position| (restarts.partition_point(|restart| *restart < position), request_behind(position));
-        split_stream(entries, texts, positions, triggers, novelties, &phase, &mut all);
+        split_stream(analysis, positions, restarts, landmarks, &mut repeats);
     }
-    all.cold_sort_by_key(|series| series.position);
-    all
+    repeats.series.cold_sort_by_key(|series| series.position);
+    repeats
 }
 
-/// Appends the series of one stream to `all`. `phase` returns the number of restarts before an event, and the request that it serves.
+/// Adds the series of one stream to `repeats`. `restarts` are the positions at which its node restarts.
 fn split_stream(
-    entries: &[Entry],
-    texts: &Texts,
+    analysis: &Analysis<'_>,
     positions: &[usize],
-    triggers: &IndexSet<usize>,
-    novelties: &[Option<Novelty>],
-    phase: &dyn Fn(usize) -> (usize, Option<usize>),
-    all: &mut Vec<Series>,
+    restarts: &[usize],
+    landmarks: &IndexSet<usize>,
+    repeats: &mut Repeats,
 ) {
+    let Analysis { entries, texts, mentions, .. } = analysis;
+    let novelties = &analysis.contrast.novelties;
+    let phase = |position| {
+        (restarts.partition_point(|restart| *restart < position), analysis.request_behind(position))
+    };
     let stream_length = positions.len();
     let changed = |pair: &[usize]| {
         let (old, new) = (&texts.at(pair[0]).numbers, &texts.at(pair[1]).numbers);
@@ -116,18 +127,20 @@ fn split_stream(
         Pace::new(&positions.iter().map(|position| departure(&entries[*position])).collect::<Vec<_>>());
     let begin = |index: usize| {
         let (position, is_on_schedule) = (positions[index], pace.is_on_schedule(index));
-        Series { position, count: 1, last: position, is_on_schedule }
+        Series { position, count: 1, is_on_schedule }
     };
     let mut series = begin(0);
     for (pair, index) in positions.windows(2).zip(1..) {
-        let has_news = changed(pair).any(|index| !is_counter(&index));
+        let has_news =
+            changed(pair).any(|index| !is_counter(&index)) || mentions[pair[0]] != mentions[pair[1]];
         let [was_late, is_late] =
             [pair[0], pair[1]].map(|position| novelties[position] == Some(Novelty::Late));
         let is_duplicate = novelties[pair[1]] == Some(Novelty::Duplicate);
         let [(old_restarts, old_request), (restarts, request)] = [pair[0], pair[1]].map(phase);
-        let is_equal = changed(pair).next().is_none();
+        let is_equal = texts.at(pair[0]).hash == texts.at(pair[1]).hash;
         let is_own_story = match (old_request, request) {
-            _ if triggers.contains(&pair[1]) || is_late != was_late => true,
+            _ if landmarks.contains(&pair[1]) || is_late != was_late => true,
+            _ if landmarks.contains(&series.position) && !is_equal => true,
             _ if pace.is_on_schedule(index) && series.is_on_schedule => false,
             _ if (is_late || is_duplicate) && (!is_equal || novelties[pair[0]] != novelties[pair[1]]) => true,
             (None, None) => false,
@@ -135,12 +148,13 @@ fn split_stream(
             (_, Some(_)) => !is_equal || old_request != request,
         };
         if !has_news && old_restarts == restarts && !is_own_story && !pace.follows_pause(index) {
-            (series.count, series.last) = (series.count + 1, pair[1]);
+            series.count += 1;
+            repeats.next.insert(pair[0], pair[1]);
         } else {
-            all.push(std::mem::replace(&mut series, begin(index)));
+            repeats.series.push(std::mem::replace(&mut series, begin(index)));
         }
     }
-    all.push(series);
+    repeats.series.push(series);
 }
 
 /// Returns when a node sent a message or wrote a note.

@@ -1,15 +1,17 @@
 //! Puts the chosen events into rows and words, in the order of the run.
 //!
 //! Events share a row only if no shown event lies between them: a request and its outcome, a fault and its end, equal lines of several
-//! nodes, equal messages to one node.
+//! nodes, equal messages to one node. The copies of a message share one unless an event of their receiver lies
+//! between. A row says only what holds for all its events.
 
 use super::analysis::{Analysis, FaultPeriod, Request, Role};
 use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
 use super::candidates::{Candidate, Subject};
 use super::choice::SMALL_CLUSTER;
-use super::contrast::Novelty;
+use super::contrast::{FEW, Novelty};
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
-use super::labels::{Label, Labeller, is_http_request};
+use super::folding::fold_labels;
+use super::labels::{Label, Labeller, is_http_flow, is_http_request};
 use super::log_lines::is_of_client;
 use super::repeats::Series;
 use super::timeline::{Event, Fate, Life, Note, Outcome};
@@ -33,11 +35,63 @@ const MAX_REPEATED_CHARS: usize = 32;
 /// Maximum length of a request that is not cited, in characters.
 const MAX_REQUEST_CHARS: usize = 200;
 
-/// A chosen event. A request gives two, if it has an outcome.
+/// A chosen event. A request gives two if it has an outcome, and a message one for each drawn copy.
 #[derive(Clone, Copy)]
 struct Item<'a> {
     position: usize,
     candidate: &'a Candidate,
+}
+
+impl Item<'_> {
+    /// Returns the series that begins with the item, if it is a message or a note.
+    fn series(self) -> Option<Series> {
+        self.candidate.series().iter().copied().find(|series| series.position == self.position)
+    }
+
+    /// Returns whether the item may have an effect at a node, or may result from one there.
+    fn concerns(self, analysis: &Analysis<'_>, node: NodeId) -> bool {
+        match analysis.entries[self.position].event {
+            Event::Message(envelope, _) => envelope.src == node || envelope.dst == node,
+            _ => self.candidate.nodes.is_empty() || self.candidate.nodes.contains(&node),
+        }
+    }
+}
+
+/// The events that one row stands for: equally many of each of its series.
+struct Fold {
+    /// The number of events of each series.
+    count: usize,
+    /// The positions of all events, in order.
+    positions: Vec<usize>,
+}
+
+impl Fold {
+    fn new(analysis: &Analysis<'_>, series: &[Series]) -> Fold {
+        let count = series.iter().map(|series| series.count).min().unwrap_or(1);
+        let mut positions: Vec<usize> =
+            series.iter().flat_map(|series| analysis.repeats.list_members(series).take(count)).collect();
+        positions.sort_unstable();
+        Fold { count, positions }
+    }
+
+    fn to_label(&self, analysis: &Analysis<'_>) -> Label {
+        fold_labels(&Vec::from_iter(
+            self.positions.iter().map(|position| &analysis.texts.at(*position).label),
+        ))
+    }
+}
+
+/// Returns the nodes whose copies of the chosen messages are drawn.
+fn list_receivers(analysis: &Analysis<'_>, chosen: &[&Candidate]) -> IndexSet<NodeId> {
+    let mut nodes: IndexSet<NodeId> = chosen.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
+    for candidate in chosen {
+        if let Subject::Messages(copies) = &candidate.subject
+            && analysis.cluster.len() <= SMALL_CLUSTER
+        {
+            nodes.extend(copies.iter().map(|copy| message(analysis, copy.position).0.dst));
+        }
+    }
+    nodes
 }
 
 /// Returns the number of rows that the candidates need.
@@ -47,8 +101,15 @@ pub fn count_rows(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&Candid
 
 /// Returns the items of each row.
 fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
+    let receivers = list_receivers(analysis, chosen);
     let mut items = Vec::new();
     for candidate in chosen {
+        if let Subject::Messages(copies) = &candidate.subject {
+            let drawn =
+                copies.iter().filter(|copy| receivers.contains(&message(analysis, copy.position).0.dst));
+            items.extend(drawn.map(|copy| Item { position: copy.position, candidate }));
+            continue;
+        }
         items.push(Item { position: candidate.position, candidate });
         if let Subject::Request(index) = candidate.subject {
             items.extend(analysis.requests[index].end.map(|position| Item { position, candidate }));
@@ -69,12 +130,26 @@ fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidat
         let is_after_call = |row: &[Item<'_>]| {
             calls.places.iter().any(|&place| row[0].position < place && place <= item.position)
         };
+        if let Some(index) =
+            find_row_of_copies(analysis, &rows, item).filter(|index| !is_after_call(&rows[*index]))
+        {
+            rows[index].push(item);
+            continue;
+        }
         match rows.last_mut() {
             Some(row) if joins(analysis, row, item) && !is_after_call(row) => row.push(item),
             Some(_) | None => rows.push(vec![item]),
         }
     }
     rows
+}
+
+/// Returns the index of the row with other copies of a message, unless a later row concerns its receiver.
+fn find_row_of_copies(analysis: &Analysis<'_>, rows: &[Vec<Item<'_>>], item: Item<'_>) -> Option<usize> {
+    let Event::Message(envelope, _) = analysis.entries[item.position].event else { return None };
+    let index = rows.iter().rposition(|row| row[0].candidate.position == item.candidate.position)?;
+    let is_overtaken = rows[index + 1..].iter().flatten().any(|other| other.concerns(analysis, envelope.dst));
+    (!is_overtaken).then_some(index)
 }
 
 /// Returns whether an item is an answer that its node gave at once. The wrong answer does not count, because it ends the diagram.
@@ -123,7 +198,9 @@ fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
                 |item: Item<'_>| message(analysis, item.position).1,
             );
             let is_alike = a.len() == 1 && b.len() == 1 && to(first) == to(item) && fate(first) == fate(item);
-            is_alike && is_same_text && is_soon && is_new_node
+            // The row of a late message says when it was sent.
+            let is_late = analysis.is_late(first.position) || analysis.is_late(item.position);
+            is_alike && is_same_text && is_soon && is_new_node && !is_late
         }
         _ => false,
     }
@@ -207,6 +284,7 @@ impl<'a> Layout<'a> {
             omitted: writer.describe_omitted(),
             names: writer.lanes.iter().copied().map(name_lane).collect(),
             has_clients: calls.has_clients,
+            fatal_line: self.analysis.fatal_line.map(|line| self.analysis.entries[line].body.to_string()),
             lanes: writer.lanes,
             rows,
         }
@@ -225,6 +303,8 @@ struct RowWriter<'a> {
     analysis: &'a Analysis<'a>,
     calls: &'a CallRows,
     lanes: Vec<NodeId>,
+    /// The nodes whose copies of messages are drawn.
+    receivers: IndexSet<NodeId>,
     format: TimeFormat,
     /// The positions of the chosen candidates.
     positions: IndexSet<usize>,
@@ -242,16 +322,12 @@ impl<'a> RowWriter<'a> {
         chosen: &[&Candidate],
         format: TimeFormat,
     ) -> RowWriter<'a> {
-        let mut lanes: IndexSet<NodeId> =
-            chosen.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
+        let receivers = list_receivers(analysis, chosen);
+        let mut lanes = receivers.clone();
         let mut clients = IndexSet::default();
         for candidate in chosen {
-            match &candidate.subject {
-                Subject::Messages(copies) if analysis.cluster.len() <= SMALL_CLUSTER => {
-                    lanes.extend(copies.iter().map(|copy| message(analysis, copy.position).0.dst));
-                }
-                Subject::Request(index) => _ = clients.insert(analysis.requests[*index].client),
-                _ => {}
+            if let Subject::Request(index) = candidate.subject {
+                clients.insert(analysis.requests[index].client);
             }
         }
         if analysis.cluster.len() <= 3 {
@@ -266,6 +342,7 @@ impl<'a> RowWriter<'a> {
             analysis,
             calls,
             lanes,
+            receivers,
             format,
             positions: chosen.iter().map(|candidate| candidate.position).collect(),
             names_clients: clients.len() > 1 && analysis.values.is_empty(),
@@ -287,7 +364,9 @@ impl<'a> RowWriter<'a> {
                 rows.push(PlacedRow { until: row.at, row, first: *place, last });
             }
             if let Some(items) = items {
-                let last = items[items.len() - 1].position;
+                // Later copies of a message may arrive after the next row.
+                let is_message = matches!(items[0].candidate.subject, Subject::Messages(_));
+                let last = items[if is_message { 0 } else { items.len() - 1 }].position;
                 rows.push(PlacedRow {
                     row: self.row(items),
                     first: items[0].position,
@@ -316,6 +395,7 @@ impl<'a> RowWriter<'a> {
             remark: remarks.join(", "),
             operation: None,
             is_offending: false,
+            is_fatal_line: false,
             states: self.states_at(position),
         }
     }
@@ -369,7 +449,7 @@ impl<'a> RowWriter<'a> {
                 self.new_row(position, Shape::Fault, Label::plain(text.unwrap_or_default()), &[])
             }
             Subject::Life(node, life) => self.life(node, life, items),
-            Subject::Note(_, note, series) => self.note(note, series, items),
+            Subject::Note(_, note, _) => self.note(note, items),
             Subject::Messages(_) => self.messages(items),
         }
     }
@@ -382,6 +462,8 @@ impl<'a> RowWriter<'a> {
         let cited = request.cited.map(|position| &focus.cited[position]);
         let label = &texts.at(request.invoke).label;
         let mut text = match cited {
+            // The evidence may have cut off the request that the outcome belongs to.
+            _ if is_http_flow(&entries[request.invoke].body) => label.to_string(),
             Some(cited) => cited.request_text.clone(),
             None => match self.wording.and_then(|describe| describe(&entries[request.invoke].body)) {
                 Some(text) => printable(&truncate_chars(&text, MAX_REQUEST_CHARS)),
@@ -507,9 +589,9 @@ impl<'a> RowWriter<'a> {
             if nodes.len() == 1 { one } else { several }
         };
         let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
-        let describe_loss = |position: usize| match &*self.analysis.entries[position].body {
-            "" => verb(Life::LosesWrites).to_owned(),
-            lost => format!("loses {}", printable(lost)),
+        let describe_loss = |position: usize| match &self.analysis.list_losses(position)[..] {
+            [] => verb(Life::LosesWrites).to_owned(),
+            losses => format!("loses {}", printable(&summarize_losses(losses))),
         };
         let is_one_loss = life == Life::LosesWrites && nodes.len() == 1;
         let predicate = if is_one_loss { describe_loss(position) } else { verb(life).to_owned() };
@@ -569,50 +651,60 @@ impl<'a> RowWriter<'a> {
         })
     }
 
-    fn note(&mut self, note: Note, series: Series, items: &[Item<'_>]) -> Row {
-        let Analysis { entries, texts, .. } = self.analysis;
-        let mut label = texts.at(series.position).label.clone();
-        match (note, items) {
-            (Note::Asks(service), [_, told]) if told.candidate.nodes == items[0].candidate.nodes => {
-                let (service, answer) = (service.name(), &texts.at(told.position).label);
-                label = Label::plain(format!("asks {service}: {label} → {answer}"));
+    fn note(&mut self, note: Note, items: &[Item<'_>]) -> Row {
+        let analysis = self.analysis;
+        let entries = analysis.entries;
+        let position = items[0].position;
+        let mut series: Vec<Series> = items.iter().filter_map(|item| item.series()).collect();
+        // In a service, the repeats may belong to other requests.
+        let shortest = series.iter().map(|series| series.count).min().unwrap_or(1);
+        let count = if self.calls.is_service { 1 } else { shortest };
+        for series in &mut series {
+            series.count = count;
+        }
+        let fold = Fold::new(analysis, &series);
+        let has_answer = matches!(items, [asks, told] if asks.candidate.nodes == told.candidate.nodes);
+        let label_of = |series: Series| Fold::new(analysis, &[series]).to_label(analysis);
+        let mut label = if has_answer { label_of(series[0]) } else { fold.to_label(analysis) };
+        match note {
+            Note::Asks(service) if has_answer => {
+                label = Label::plain(format!("asks {}: {label} → {}", service.name(), label_of(series[1])));
             }
-            (Note::Asks(service), _) => label.head = format!("asks {}: {}", service.name(), label.head),
-            (Note::Told(service), _) => label.head = format!("{} answers: {}", service.name(), label.head),
-            (Note::MissesAnswer(service), _) => {
+            Note::Asks(service) => label.head = format!("asks {}: {}", service.name(), label.head),
+            Note::Told(service) => label.head = format!("{} answers: {}", service.name(), label.head),
+            Note::MissesAnswer(service) => {
                 label.head = format!("misses the answer of {}: {}", service.name(), label.head);
             }
-            (
-                Note::Log
-                | Note::Emits
-                | Note::BeginsSync
-                | Note::HasSynced
-                | Note::Stalls(_)
-                | Note::File { .. }
-                | Note::Waits,
-                _,
-            ) => {}
+            Note::Log
+            | Note::Emits
+            | Note::BeginsSync
+            | Note::HasSynced
+            | Note::Stalls(_)
+            | Note::File { .. }
+            | Note::Split
+            | Note::Waits => {}
         }
+
         let mut nodes = IndexSet::default();
         for item in items {
-            if let Subject::Note(node, _, series) = item.candidate.subject {
-                let is_of_client = note == Note::Log
+            if let Subject::Note(node, ..) = item.candidate.subject {
+                let is_of_client = matches!(note, Note::Log | Note::Split)
                     && is_of_client(&entries[item.position].body)
                     && self.lanes.contains(&CLIENT_LANE);
                 nodes.insert(if is_of_client { CLIENT_LANE } else { node });
-                self.shown
-                    .add(&entries[item.position].event, if self.calls.is_service { 1 } else { series.count });
+                self.shown.add(&entries[item.position].event, count);
             }
         }
         let shape =
             Shape::Marks(if note == Note::Log { Mark::Log } else { Mark::Note }, Vec::from_iter(nodes));
         let remark = match note {
-            Note::File { syncs: true, .. } => self.describe_sync(series.position),
-            // The repeats may belong to other requests.
-            _ if self.calls.is_service => None,
-            _ => self.describe_repeats(&series),
+            Note::File { syncs: true, .. } => self.describe_sync(position),
+            _ => self.describe_repeats(&fold),
         };
-        self.new_row(series.position, shape, label, &Vec::from_iter(remark))
+        Row {
+            is_fatal_line: items.iter().any(|item| analysis.fatal_line == Some(item.position)),
+            ..self.new_row(position, shape, label, &Vec::from_iter(remark))
+        }
     }
 
     /// Says if the sync that begins at this position is slow, or if its node goes down before any sync has finished.
@@ -636,41 +728,44 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    fn describe_repeats(&self, series: &Series) -> Option<String> {
-        let (count, until) = (format_thousands(series.count as u64), self.time(series.last));
-        match series.count {
+    fn describe_repeats(&self, fold: &Fold) -> Option<String> {
+        let count = format_thousands(fold.count as u64);
+        let until = self.time(*fold.positions.last()?);
+        match fold.count {
             1 => None,
-            _ if until == self.time(series.position) => Some(format!("x{count}")),
+            _ if until == self.time(fold.positions[0]) => Some(format!("x{count}")),
             _ => Some(format!("x{count}, until {until}")),
         }
     }
 
+    /// Returns the copies to nodes without a lane, if the row of this item is the first of its message.
+    fn list_undrawn(&self, item: Item<'_>) -> Vec<Series> {
+        let (drawn, undrawn): (Vec<Series>, Vec<Series>) = (item.candidate.series().iter())
+            .partition(|copy| self.receivers.contains(&message(self.analysis, copy.position).0.dst));
+        if drawn[0].position == item.position { undrawn } else { Vec::new() }
+    }
+
     fn messages(&mut self, items: &[Item<'_>]) -> Row {
-        let (analysis, position) = (self.analysis, items[0].position);
-        let (mut arrows, mut drops) = (Vec::new(), Vec::new());
-        // The copies to nodes without a lane.
-        let (mut others, mut others_dropped) = (0, 0);
-        let mut longest: Option<Series> = None;
-        let mut lacks_values = analysis.withholds_value(position);
+        let analysis = self.analysis;
+        let position = items[0].position;
+        let undrawn = self.list_undrawn(items[0]);
+        let series =
+            Vec::from_iter(items.iter().filter_map(|item| item.series()).chain(undrawn.iter().copied()));
+        let fold = Fold::new(analysis, &series);
+        self.shown.messages += fold.positions.len();
+
+        let mut arrows = Vec::new();
+        let mut drops = Vec::new();
         for item in items {
-            let Subject::Messages(copies) = &item.candidate.subject else { continue };
-            for copy in copies {
-                let (Envelope { src, dst, .. }, fate) = message(analysis, copy.position);
-                self.shown.messages += copy.count;
-                if !self.lanes.contains(&dst) {
-                    others += 1;
-                    others_dropped += u64::from(fate != Fate::Delivered);
-                    continue;
-                }
-                lacks_values =
-                    lacks_values && (fate != Fate::Delivered || analysis.always_withholds_value(copy));
-                arrows.push(Arrow { src, dst, is_dropped: fate != Fate::Delivered });
-                drops.extend(describe_fate(fate, dst).map(|text| (dst, text)));
-                longest = longest.filter(|longest| longest.count >= copy.count).or(Some(*copy));
-            }
+            let (Envelope { src, dst, .. }, fate) = message(analysis, item.position);
+            arrows.push(Arrow { src, dst, is_dropped: fate != Fate::Delivered });
+            drops.extend(describe_fate(fate, dst).map(|text| (dst, text)));
         }
+
         let mut remarks = Vec::new();
-        if lacks_values {
+        if analysis.withholds_value(position)
+            && fold.positions.iter().all(|member| analysis.lacks_values(*member))
+        {
             remarks.push(format!("without {}", analysis.values.join(", ")));
         }
         match &drops[..] {
@@ -684,19 +779,24 @@ impl<'a> RowWriter<'a> {
                 remarks.push(format!("dropped to {}", NodeSet::from_nodes(drops.iter().map(|(dst, _)| *dst))))
             }
         }
-        if others > 0 {
-            let verb = if others_dropped == others { "dropped" } else { "sent" };
-            remarks.push(format!("also {verb} to {}", format_count(others, "other node")));
+        if !undrawn.is_empty() {
+            let has_arrived =
+                undrawn.iter().any(|copy| message(analysis, copy.position).1 == Fate::Delivered);
+            let verb = if has_arrived { "sent" } else { "dropped" };
+            remarks.push(format!("also {verb} to {}", format_count(undrawn.len() as u64, "other node")));
         }
-        let is_known = analysis.mentions[position] || !analysis.texts.at(position).identifiers.is_empty();
-        if is_known && analysis.contrast.novelties[position] == Some(Novelty::Duplicate) {
+        let is_known = analysis.has_mention(position) || !analysis.texts.at(position).identifiers.is_empty();
+        let is_duplicate =
+            |item: &Item<'_>| analysis.contrast.novelties[item.position] == Some(Novelty::Duplicate);
+        if is_known && items.iter().all(is_duplicate) {
             remarks.push("again".to_owned());
         }
         if analysis.is_late(position) {
-            remarks.push(format!("sent at {}", self.format.format(message(analysis, position).0.sent)));
+            let verb = if fold.count > 1 { "first sent" } else { "sent" };
+            remarks.push(format!("{verb} at {}", self.format.format(message(analysis, position).0.sent)));
         }
-        remarks.extend(longest.and_then(|series| self.describe_repeats(&series)));
-        self.new_row(position, Shape::Arrows(arrows), analysis.texts.at(position).label.clone(), &remarks)
+        remarks.extend(self.describe_repeats(&fold));
+        self.new_row(position, Shape::Arrows(arrows), fold.to_label(analysis), &remarks)
     }
 
     fn describe_omitted(&self) -> String {
@@ -713,6 +813,18 @@ impl<'a> RowWriter<'a> {
         }
         let omitted = (!text.is_empty()).then(|| format!("not shown: {text}"));
         Vec::from_iter(omitted.into_iter().chain(self.calls.advice.clone())).join("; ")
+    }
+}
+
+/// Joins the first few losses to a phrase, and counts the others. There must be at least one.
+fn summarize_losses(losses: &[&str]) -> String {
+    if losses.len() > FEW {
+        let others = format_thousands((losses.len() + 1 - FEW) as u64);
+        return format!("{} and {others} other changes", losses[..FEW - 1].join(", "));
+    }
+    match losses.split_last() {
+        Some((last, first)) if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        Some(_) | None => losses.concat(),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The rules that propose the rows of a diagram. Each returns a list of candidates, the most telling first.
 //!
-//! No rule has a weight. What the failing run has and its neighbour lacks comes first, and then what belongs to the cited requests. Where a
+//! No rule has a weight. What the faults have hit and what the neighbour lacks come first, and
+//! then what belongs to the cited requests. Where a
 //! rule has a choice, it prefers what is close to those requests.
 
 use std::hash::Hash;
@@ -12,15 +13,17 @@ use super::event_kind::words;
 use super::labels::Content;
 use super::log_lines::{is_loud, is_noise};
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
-use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::hash::IndexMap;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
-use crate::sim::deviations::Deviation;
-use crate::sim::fault::FaultKind;
+
+mod impacts;
+
+use impacts::{Impact, find_lost_on_purpose};
 
 /// This many faults are shown before anything else.
 const FIRST_FAULTS: usize = 4;
-/// A run with at most this many requests, or half as many series of messages, can show them all.
+/// A run with at most this many requests can show them all.
 const SMALL_RUN: usize = 8;
 /// Only this many events are searched for what happens during a stall, and this many reads for a value.
 const MAX_SEARCHED: usize = 200;
@@ -41,24 +44,39 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
     let rules = Rules::new(analysis, candidates);
     let mut faults = rules.faults();
     let other_faults = faults.split_off(FIRST_FAULTS.min(faults.len())).concat();
-    let faults = [faults.concat(), rules.lost_on_purpose(), rules.hang()].concat();
+    let faults = [faults.concat(), find_lost_on_purpose(&rules), rules.hang()].concat();
+    let impacts: Vec<Impact<'_, 'a>> = faults.iter().filter_map(|fault| Impact::new(&rules, fault)).collect();
+    let victims = in_turns(impacts.iter().map(Impact::list_victims));
+    let arrivals = rules.at_positions(&analysis.arrivals);
+    let last_steps = rules.at_positions(analysis.fatal_line.iter().chain(&analysis.last_inputs));
     let (lines, more_lines) = rules.new_kinds(is_line);
     let (others, more_others) = rules.new_kinds(|candidate| !is_line(candidate));
-    let news = in_turns([lines.clone(), others.clone()]);
+    let news = in_turns([lines.clone(), others.clone(), victims.clone()]);
     let stages = [
-        in_turns([rules.last_on_disk(&faults), lines, others, rules.stalls(), rules.suspects()]),
+        in_turns([
+            in_turns(impacts.iter().map(Impact::list_disk_steps)),
+            last_steps,
+            lines,
+            others,
+            in_turns([victims, in_turns(impacts.iter().map(Impact::list_hit_steps))]),
+            rules.stalls(),
+            rules.suspects(),
+            if analysis.focus.is_check { arrivals.clone() } else { Vec::new() },
+        ]),
         in_turns([
             rules.carriers(),
             rules.causes_and_effects(&news),
-            rules.after_recoveries(&faults),
+            in_turns(impacts.iter().map(Impact::list_reactions)),
             rules.own_work(|candidate| matches!(candidate.subject, Subject::Note(..))),
             in_turns([more_lines, more_others]),
             rules.rare_lines(),
             rules.last_words(),
             in_turns([rules.related_requests(), other_faults]),
         ]),
-        in_turns([rules.own_work(|_| true), rules.ends_of(&faults), rules.few_messages()]),
+        in_turns([rules.own_work(|_| true), rules.ends_of(&faults)]),
     ];
+    // A check may be about anything, so its arrivals take turns with other rules. Those for a judge come first.
+    let faults = if analysis.focus.is_check { faults } else { [faults, arrivals].concat() };
     let cited = rules.requests(|request| request.role >= Role::Cited);
     Proposals { cited, faults, stages, rest: rules.nearest }
 }
@@ -140,6 +158,11 @@ impl<'a> Rules<'a> {
         self.filter(|candidate| matches!(candidate.subject, Subject::Request(index) if is_wanted(&self.analysis.requests[index])))
     }
 
+    /// Returns the candidates that have the events at these positions.
+    fn at_positions<'p>(&self, positions: impl IntoIterator<Item = &'p usize>) -> List<'a> {
+        positions.into_iter().filter_map(|position| self.by_position.get(position).copied()).collect()
+    }
+
     fn entry(&self, candidate: &Candidate) -> &'a Entry {
         &self.analysis.entries[candidate.position]
     }
@@ -182,9 +205,9 @@ impl<'a> Rules<'a> {
             Subject::Note(_, Note::Emits, _) if analysis.focus.cited.is_empty() => {
                 words(&analysis.texts.at(position).label.to_string()).any(is_named)
             }
-            Subject::Note(_, Note::File { .. } | Note::Waits | Note::Stalls(_), _) => false,
+            Subject::Note(_, Note::File { .. } | Note::Waits | Note::Stalls(_) | Note::Split, _) => false,
             Subject::Note(..) | Subject::Messages(_) => {
-                analysis.mentions[position]
+                analysis.has_mention(position)
                     || analysis
                         .named_request(position)
                         .is_some_and(|index| analysis.requests[index].role > Role::Other)
@@ -243,28 +266,6 @@ impl<'a> Rules<'a> {
         group_by(list, |candidate| self.entry(candidate).at)
     }
 
-    /// Returns the messages that the scenario loses one by one.
-    fn lost_on_purpose(&self) -> List<'a> {
-        let mut lost = IndexSet::default();
-        let mut list = Vec::new();
-        for (position, entry) in self.analysis.entries.iter().enumerate() {
-            match &entry.event {
-                Event::Deviates(deviation) => {
-                    if let Deviation::Lose(sent) = **deviation {
-                        lost.insert((sent.from, sent.to, sent.at));
-                    }
-                }
-                Event::Message(envelope, Fate::Dropped(_))
-                    if lost.contains(&(envelope.src, envelope.dst, envelope.sent)) =>
-                {
-                    list.extend(self.by_position.get(&position));
-                }
-                _ => {}
-            }
-        }
-        list
-    }
-
     /// Returns the first request that hung, and what threads wait for.
     fn hang(&self) -> List<'a> {
         let request = self.analysis.first_unanswered().map(|request| self.by_position[&request.invoke]);
@@ -292,7 +293,7 @@ impl<'a> Rules<'a> {
         // The lines that a node logs at once count as one piece of news, and so do its file operations.
         let bursts = group_by(examples, |candidate| match candidate.subject {
             Subject::Note(node, Note::Log, _) => Ok((node, Some(entries[candidate.position].at))),
-            Subject::Note(node, Note::File { .. }, _) => Ok((node, None)),
+            Subject::Note(node, Note::File { .. } | Note::Split, _) => Ok((node, None)),
             _ => Err(candidate.position),
         });
         // One lost heartbeat says as much as the next, and a message with other values nothing about the followed ones.
@@ -332,39 +333,6 @@ impl<'a> Rules<'a> {
                 causes.chain(effects).copied().filter(|other| self.is_telling(other)).take(FEW).collect()
             },
         ))
-    }
-
-    /// Returns the last operation of each kind on the disk of a node before it goes down, first those on the files that lose data.
-    fn last_on_disk(&self, faults: &[&'a Candidate]) -> List<'a> {
-        let crashes = faults.iter().filter(|fault| matches!(fault.subject, Subject::Life(_, Life::Crashes)));
-        in_turns(crashes.map(|crash| {
-            let at_once = faults
-                .iter()
-                .filter(|other| other.nodes == crash.nodes && self.entry(other).at == self.entry(crash).at);
-            let loss =
-                at_once.copied().find(|other| matches!(other.subject, Subject::Life(_, Life::LosesWrites)));
-            let loss = loss.map(|loss| &*self.entry(loss).body);
-            let earlier = self.all[..self.all.len() - self.after(crash.position).len()].iter().rev();
-            let own = earlier.filter(|candidate| candidate.nodes == crash.nodes);
-            let life =
-                own.take_while(|candidate| !matches!(candidate.subject, Subject::Life(_, Life::Restarts)));
-            // A Rust node has syncs, but no files.
-            let is_sync = |candidate: &Candidate| {
-                matches!(candidate.subject, Subject::Note(_, Note::BeginsSync | Note::HasSynced, _))
-            };
-            let operations =
-                life.filter(|candidate| is_file(candidate) || (loss == Some("") && is_sync(candidate)));
-            let kinds = group_by(operations.collect(), |operation| {
-                (
-                    self.analysis.texts.at(operation.position).kind,
-                    matches!(operation.subject, Subject::Note(_, Note::File { syncs: true, .. }, _)),
-                )
-            });
-            let mut last: List<'a> = kinds.into_iter().map(|kind| kind[0]).collect();
-            let is_lost = |path: &str| path.contains('/') && loss.is_some_and(|loss| loss.contains(path));
-            last.cold_sort_by_key(|operation| !self.entry(operation).body.split([' ', ',']).any(is_lost));
-            last
-        }))
     }
 
     /// Returns the stalls during which a node crashes, or gets an input while a request that matters is concerned.
@@ -410,22 +378,6 @@ impl<'a> Rules<'a> {
         });
         list.cold_sort_by_key(|candidate| (!is_to_offender(candidate), self.novelty(candidate).is_none()));
         self.vary(list)
-    }
-
-    /// Returns what a node first logs, gets and sends after it has been down or paused, or after its clients have.
-    fn after_recoveries(&self, faults: &[&'a Candidate]) -> List<'a> {
-        in_turns(self.ends_of(faults).into_iter().map(|end| {
-            let is_recovered = |node| match end.subject {
-                Subject::FaultEnds(index) => {
-                    matches!(&self.analysis.faults[&index].fault.fault, FaultKind::PauseClients(nodes) if nodes.contains(node))
-                }
-                _ => end.nodes == [node],
-            };
-            let later = self.after(end.position).iter().take(MAX_SEARCHED);
-            let later = later.filter(|next| self.is_telling(next) && !is_file(next) && next.nodes.iter().any(|node| is_recovered(*node)));
-            let ways = group_by(later.collect(), |candidate| (is_line(candidate), candidate.nodes.len(), is_recovered(candidate.nodes[0])));
-            ways.into_iter().map(|way| way[0]).collect()
-        }))
     }
 
     /// Returns the messages and notes that serve the requests that matter.
@@ -485,13 +437,6 @@ impl<'a> Rules<'a> {
                 && (is_small || focus.cited.is_empty() || is_related(request))
         });
         [failed, others].concat()
-    }
-
-    fn few_messages(&self) -> List<'a> {
-        let messages = self.filter(|candidate| {
-            matches!(candidate.subject, Subject::Messages(_)) && self.is_telling(candidate)
-        });
-        if messages.len() <= SMALL_RUN / 2 { messages } else { Vec::new() }
     }
 
     /// Returns the ends of these faults. The row of a beginning says when the fault ends, so they only need spare rows.

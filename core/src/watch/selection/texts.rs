@@ -4,6 +4,7 @@
 //! template say the same kind of thing.
 
 use super::event_kind::{EventKind, has_digit, words};
+use super::folding::hash_frame;
 use super::identifiers::find_identifiers;
 use super::labels::{Content, Label, Labeller};
 use super::log_lines::without_prefix;
@@ -25,6 +26,8 @@ pub struct Text {
     pub kind: EventKind,
     /// The kind of the whole label. For a message it is finer than `kind`, because it has the names and the words of the fields.
     pub template: EventKind,
+    /// The hash of all that is no number. Only texts with the same one can share a row.
+    pub(super) frame: u64,
     pub(super) numbers: Vec<Number>,
     /// The hashes of tokens such as "n0.40".
     pub(super) identifiers: Vec<u64>,
@@ -54,7 +57,8 @@ pub struct Texts {
 enum Format {
     Json,
     Log(NodeId),
-    File(EventKind),
+    /// Plain text whose kind does not follow from its words.
+    OfKind(EventKind),
     Plain,
 }
 
@@ -67,7 +71,8 @@ impl Texts {
                 Event::Note(node, Note::Log) => (Format::Log(node), &**body),
                 Event::Note(_, Note::BeginsSync) => (Format::Plain, "begins a sync"),
                 Event::Note(_, Note::HasSynced) => (Format::Plain, "has synced"),
-                Event::Note(_, Note::File { kind, .. }) => (Format::File(kind), &**body),
+                Event::Note(_, Note::File { kind, .. }) => (Format::OfKind(kind), &**body),
+                Event::Note(_, Note::Split) => (Format::OfKind(EventKind::of_line("split")), &**body),
                 Event::Note(_, Note::Stalls(_) | Note::Waits)
                 | Event::Ends { outcome: Outcome::Error(_), .. } => (Format::Plain, &**body),
                 // A response is labelled only if it is shown, because it can be long.
@@ -78,7 +83,7 @@ impl Texts {
                 let (label, content) = match format {
                     Format::Json => labeller.label(body),
                     Format::Log(node) => (Label::plain(without_prefix(body, node)), Content::Readable),
-                    Format::File(_) | Format::Plain => (Label::plain(printable(body)), Content::Readable),
+                    Format::OfKind(_) | Format::Plain => (Label::plain(printable(body)), Content::Readable),
                 };
                 distinct.push(Text::new(label, content, format, body));
                 distinct.len() as u32 - 1
@@ -96,11 +101,12 @@ impl Text {
     fn new(label: Label, content: Content, format: Format, body: &str) -> Text {
         let text = label.to_string();
         let template = match format {
-            Format::File(kind) => kind,
+            Format::OfKind(kind) => kind,
             Format::Json | Format::Log(_) | Format::Plain => EventKind::of_line(&text),
         };
         Text {
             hash: hash_of(&text),
+            frame: hash_frame(&label),
             identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
             numbers: find_numbers(if content == Content::Words { &label.fields[1] } else { &text }),
             kind: if format == Format::Json { EventKind::of_message(body) } else { template },

@@ -18,7 +18,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
-use crate::watch::descriptions::{describe_stall, describe_wait};
+use crate::watch::descriptions::{describe_stall, describe_wait, split_losses};
 use crate::watch::packets::{PacketReader, Passage};
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
@@ -30,6 +30,8 @@ const MAX_TEXT_BYTES: usize = 16 << 20;
 /// Number of messages and notes after each event of a cited operation that are not given up for newer ones.
 const PINNED_AFTER_CITED: usize = 500;
 const MAX_ERROR_CHARS: usize = 200;
+/// Maximum length of a lost change of a node's state, in characters.
+const MAX_CHANGE_CHARS: usize = 60;
 
 /// An observer that keeps the events of a run, for the diagram of its failure.
 #[derive(Clone, Debug, Default)]
@@ -50,8 +52,6 @@ pub struct Timeline {
     operation_bytes: usize,
     /// Number of the next messages and notes that are pinned.
     pin_next: usize,
-    /// The path of the latest file operation.
-    last_path: String,
     /// The number of events so far.
     serial: u64,
     down_nodes: IndexSet<NodeId>,
@@ -83,9 +83,28 @@ pub struct Entry {
     /// The number of the event in the run.
     pub serial: u64,
     pub(super) event: Event,
-    /// JSON, or the text of a log line or an error.
+    /// JSON, or the text of a log line or an error. For lost writes, it has a line for each loss.
     pub body: Box<str>,
+    /// The paths of a file operation.
+    pub(super) paths: Box<[String]>,
     is_pinned: bool,
+}
+
+impl Entry {
+    fn new(at: Time, serial: u64, event: Event, body: &str) -> Entry {
+        Entry { at, serial, event, body: body.into(), paths: Box::default(), is_pinned: false }
+    }
+
+    /// Returns whether this is an operation on a file that a loss names.
+    pub(super) fn is_on_file_of(&self, loss: &str) -> bool {
+        let is_named = |path: &String| {
+            loss.match_indices(path.as_str()).any(|(start, _)| {
+                let rest = &loss[start + path.len()..];
+                loss[..start].ends_with(' ') && (rest.is_empty() || rest.starts_with([' ', '\n']))
+            })
+        };
+        self.paths.iter().any(is_named)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -135,7 +154,7 @@ pub(super) enum Outcome {
     Dropped,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Fate {
     Delivered,
     Dropped(Cause),
@@ -143,7 +162,7 @@ pub enum Fate {
 }
 
 /// What happens at one node, apart from messages and requests.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Note {
     Log,
     Emits,
@@ -161,7 +180,11 @@ pub enum Note {
         fails: bool,
         /// Whether it writes lines that are also in the log of the node.
         logs: bool,
+        /// Whether it reads a file of which a crash has lost a change.
+        reads: bool,
     },
+    /// A fault cuts the data that a program receives.
+    Split,
     /// Threads wait from now until the end of the run.
     Waits,
 }
@@ -223,7 +246,7 @@ impl Timeline {
             Event::Life(node, Life::Starts | Life::Restarts) => _ = self.down_nodes.swap_remove(&node),
             _ => {}
         }
-        self.entries.push(Entry { at, serial: self.serial, event, body: Box::default(), is_pinned: false });
+        self.entries.push(Entry::new(at, self.serial, event, ""));
     }
 
     fn push_operation(&mut self, at: Time, operation: usize, event: Event, body: &dyn Fn() -> String) {
@@ -239,7 +262,7 @@ impl Timeline {
         if !has_room && self.focus.is_none() {
             self.full_at.get_or_insert(at);
         }
-        self.entries.push(Entry { at, serial: self.serial, event, body: body.into(), is_pinned: false });
+        self.entries.push(Entry::new(at, self.serial, event, &body));
     }
 
     fn push_traffic(&mut self, at: Time, event: Event, body: Result<&dyn Payload, &str>) {
@@ -259,7 +282,7 @@ impl Timeline {
         if is_pinned {
             self.pinned.add(&body);
         }
-        self.entries.push(Entry { at, serial: self.serial, event, body: body.into(), is_pinned });
+        self.entries.push(Entry { is_pinned, ..Entry::new(at, self.serial, event, &body) });
     }
 
     fn push_message(&mut self, at: Time, envelope: Envelope, fate: Fate, message: &dyn Payload) {
@@ -279,15 +302,15 @@ impl Timeline {
 
     fn push_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) {
         const AND_SYNCS: &str = ", and syncs it";
-        let is_same_file = std::mem::replace(&mut self.last_path, operation.path.clone()) == operation.path;
         if let Some(Entry {
             at,
-            event: Event::Note(actor, Note::File { syncs: syncs @ false, .. }),
+            event: Event::Note(actor, Note::File { syncs: syncs @ false, reads: false, .. }),
             body,
+            paths,
             ..
         }) = self.entries.last_mut()
             && (*at, *actor, operation.call) == (now, node, FileCall::Sync)
-            && is_same_file
+            && paths.first() == Some(&operation.path)
             && operation.error.is_none()
         {
             (*syncs, *body) = (true, format!("{body}{AND_SYNCS}").into());
@@ -298,9 +321,45 @@ impl Timeline {
         let logs = self.last_line == Some((now, node))
             && matches!(operation.call, FileCall::Create | FileCall::Write)
             && is_log_file(&operation.path);
-        let note =
-            Note::File { kind: EventKind::of_file(operation), syncs, fails: operation.error.is_some(), logs };
+        let note = Note::File {
+            kind: EventKind::of_file(operation),
+            syncs,
+            fails: operation.error.is_some(),
+            logs,
+            reads: operation.call == FileCall::Read,
+        };
         self.push_traffic(now, Event::Note(node, note), Err(&operation.to_string()));
+        if let Some(entry) = self.entries.last_mut().filter(|entry| entry.serial == self.serial) {
+            entry.paths = [&operation.path].into_iter().chain(&operation.new_path).cloned().collect();
+            if operation.call == FileCall::Read {
+                self.move_above_lines();
+            }
+        }
+    }
+
+    /// Moves the last entry above the lines that its node has just logged. The lines of a step are reported before
+    /// its file operations, but those about a damaged file follow the read.
+    fn move_above_lines(&mut self) {
+        for index in (1..self.entries.len()).rev() {
+            let [.., line, entry] = &mut self.entries[..=index] else { return };
+            let is_own_line =
+                matches!(line.event, Event::Note(node, Note::Log) if entry.event.actor() == Some(node));
+            if !is_own_line || line.at != entry.at {
+                return;
+            }
+            std::mem::swap(&mut line.serial, &mut entry.serial);
+            std::mem::swap(line, entry);
+        }
+    }
+
+    /// Adds a change to the lost writes that were observed last.
+    fn push_lost_change(&mut self, change: &str) {
+        if let Some(Entry { event: Event::Life(_, Life::LosesWrites), body, .. }) = self.entries.last_mut() {
+            let change = truncate_chars(change, MAX_CHANGE_CHARS);
+            let separator = if body.is_empty() { "" } else { "\n" };
+            let line = format!("{separator}the unsynced write `{change}`");
+            *body = (std::mem::take(body).into_string() + &line).into();
+        }
     }
 
     /// Discards the oldest messages and notes that are not pinned, until half of the room is free.
@@ -343,13 +402,12 @@ impl Observer for Timeline {
             TraceEvent::WritesLost(node) => self.push(now, Event::Life(node, Life::LosesWrites)),
             TraceEvent::FilesLost(node, text) => {
                 let event = Event::Life(node, Life::LosesWrites);
-                self.entries.push(Entry {
-                    at: now,
-                    serial: self.serial,
-                    event,
-                    body: text.into(),
-                    is_pinned: false,
-                });
+                let losses = Vec::from_iter(split_losses(text)).join("\n");
+                self.entries.push(Entry::new(now, self.serial, event, &losses));
+            }
+            TraceEvent::ChangeLost(_, change) => self.push_lost_change(change),
+            TraceEvent::Split(node, text) => {
+                self.push_traffic(now, Event::Note(node, Note::Split), Err(text))
             }
             TraceEvent::Pause(node) => self.push(now, Event::Life(node, Life::Pauses)),
             TraceEvent::Resume(node) => self.push(now, Event::Life(node, Life::Resumes)),
@@ -425,8 +483,9 @@ impl Observer for Timeline {
                     self.packets.as_ref().and_then(|packets| packets.find_serial_after(at)),
                 ];
                 let serial = next_serials.into_iter().flatten().fold(self.serial, u64::min).saturating_sub(1);
-                let body = describe_wait(waiter, awaited, since).into();
-                self.entries.insert(position, Entry { at, serial, event, body, is_pinned: true });
+                let body = describe_wait(waiter, awaited, since);
+                self.entries
+                    .insert(position, Entry { is_pinned: true, ..Entry::new(at, serial, event, &body) });
             }
             // A timer is known by its effects: they follow no input of their node.
             TraceEvent::Timer(..)

@@ -144,7 +144,7 @@ impl<'a> Layout<'a> {
         let is_on_arrow = self.labels_arrows && matches!(row.shape, Shape::Arrows(_));
         let text = if is_on_arrow { row.remark.clone() } else { format!("{prefix}{label}{suffix}") };
         let ink = match &row.shape {
-            _ if row.is_offending => Ink::Red,
+            _ if row.is_offending || row.is_fatal_line => Ink::Red,
             Shape::Arrows(arrows) if arrows.iter().all(|arrow| arrow.is_dropped) => Ink::Red,
             Shape::Fault | Shape::Marks(Mark::Becomes(_), _) => Ink::Yellow,
             Shape::Gap => Ink::Dim,

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value as Json};
 
 use super::line::TraceLine;
-use crate::watch::trace::{DROP_ANSWER, FILE, LOG, PACKET, WAIT};
+use crate::watch::trace::{CHANGE_LOST, DROP_ANSWER, FILE, LOG, PACKET, SPLIT, WAIT};
 
 /// Returns whether two lines describe the same event, regardless of whitespace and the order of keys.
 ///
@@ -21,13 +21,20 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
             b.remove(key);
         }
     }
+    // Earlier versions have shortened the list of losses, which the digest does not cover.
+    if a.get("kind").is_some_and(|kind| kind == "writes_lost") {
+        a.remove("text");
+        b.remove("text");
+    }
     a == b
 }
 
 /// Returns whether the line is an [annotation](crate::sim::TraceEvent::is_annotation). Runs are compared without such lines.
 pub fn is_annotation(line: &str) -> bool {
     let has_kind = |kind| serde_json::from_str::<TraceLine<'_>>(line).is_ok_and(|line| line.kind == kind);
-    [LOG, FILE, WAIT, PACKET].into_iter().any(|kind| line.contains(kind) && has_kind(kind))
+    [LOG, FILE, WAIT, PACKET, CHANGE_LOST, SPLIT]
+        .into_iter()
+        .any(|kind| line.contains(kind) && has_kind(kind))
 }
 
 /// Returns whether the line has a kind of event that the given [engine](crate::sim::ENGINE) version did not yet write to traces.

@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::text::log_line;
+use crate::base::text::{log_line, printable};
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::node::Rejection;
@@ -19,7 +19,9 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::Fields;
-use crate::watch::trace::{BANDWIDTH, CHECKS, DROP_ANSWER, FILE, LOG, PACKET, SIZE, WAIT, cause_name};
+use crate::watch::trace::{
+    BANDWIDTH, CHANGE_LOST, CHECKS, DROP_ANSWER, FILE, LOG, PACKET, SIZE, SPLIT, WAIT, cause_name,
+};
 use crate::workload::ReadOrWrite;
 
 /// A line of any kind. Which fields are present depends on the kind.
@@ -178,8 +180,16 @@ impl TraceLine<'_> {
             "sync" => TraceEvent::Sync { node: node()?, blocks: self.blocks? },
             "synced" => TraceEvent::Synced { node: node()?, blocks: self.blocks? },
             "writes_lost" if self.text.is_some() => {
-                log_text = log_line::clean(self.text.as_deref()?);
+                log_text = printable(self.text.as_deref()?);
                 TraceEvent::FilesLost(node()?, &log_text)
+            }
+            CHANGE_LOST => {
+                log_text = printable(self.text.as_deref()?);
+                TraceEvent::ChangeLost(node()?, &log_text)
+            }
+            SPLIT => {
+                log_text = log_line::clean(self.text.as_deref()?);
+                TraceEvent::Split(node()?, &log_text)
             }
             "writes_lost" => TraceEvent::WritesLost(node()?),
             "stall" => {

@@ -7,6 +7,7 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::{fs, io};
 
 use nix::libc;
+use rumormill_node::node::file_operation::FileCall;
 
 use super::{Cursor, DiskCall, Handled, descriptor_link};
 use crate::files::disks::{Errno, Found, Inode, to_errno, with_rights};
@@ -21,12 +22,29 @@ impl DiskCall<'_, '_> {
         if let Some(action) = self.guard_descriptor(fd as i32, attribute) {
             return Ok(Some(action));
         }
+        if attribute == Attribute::Lock && !self.caller.is_retry {
+            self.note_lock(fd)?;
+        }
         if attribute == Attribute::Rights
             && let Some(file) = self.find_open_file(fd)?
         {
             self.disk().mark_changed(file.inode);
         }
         Ok(None)
+    }
+
+    /// Tells the observers of a call of flock(2).
+    fn note_lock(&mut self, fd: u64) -> io::Result<()> {
+        let call = match self.caller.call.arguments[1] as i32 & !libc::LOCK_NB {
+            libc::LOCK_EX => FileCall::Lock,
+            libc::LOCK_SH => FileCall::LockShared,
+            libc::LOCK_UN => FileCall::Unlock,
+            _ => return Ok(()),
+        };
+        if let Some(file) = self.find_open_file(fd)? {
+            self.disk().note_operation(call, &[&file.path], None);
+        }
+        Ok(())
     }
 
     fn guard_descriptor(&mut self, fd: i32, attribute: Attribute) -> Option<Action> {

@@ -91,6 +91,14 @@ impl Mount {
     }
 }
 
+/// Returns whether a call opens a file to read what it has, or learns that the file is missing.
+fn is_read(usage: PathCall, target: &Target) -> bool {
+    if let PathCall::Open { flags, .. } = usage {
+        return flags & libc::O_ACCMODE != libc::O_WRONLY && flags & O_TRUNC == 0;
+    }
+    matches!(usage, PathCall::Look | PathCall::Stat(..)) && target.place.found == Found::Nothing
+}
+
 impl DiskCall<'_, '_> {
     /// Returns where a path leads.
     ///
@@ -195,6 +203,9 @@ impl DiskCall<'_, '_> {
                 }
                 _ => self.ask_host(usage, target).or_else(|| self.pass_on(&targets)),
             });
+        }
+        if is_read(usage, target) {
+            self.disk().note_read(&target.place.real);
         }
         match usage {
             PathCall::Execute => Ok(self.execute_program(target)),

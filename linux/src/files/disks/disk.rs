@@ -76,6 +76,8 @@ pub(crate) struct Disk {
     pub(super) syncs: Syncs,
     /// The operations of which the simulator has not been told.
     pub(super) operations: Vec<Operation>,
+    /// The paths, as reports write them, that have lost a change in a power loss and have not been read since.
+    pub(super) unread_losses: BTreeSet<String>,
     pub(super) log_text: LogText,
     /// The files that have had a sync_file_range(2) since their last sync.
     pub(crate) range_synced: BTreeSet<Inode>,
@@ -130,6 +132,7 @@ impl Disk {
             journal: Journal::default(),
             syncs: Syncs::default(),
             operations: Vec::new(),
+            unread_losses: BTreeSet::new(),
             log_text: LogText::default(),
             range_synced: BTreeSet::new(),
             write_ends: BTreeMap::new(),

@@ -40,6 +40,13 @@ impl Disk {
         }
     }
 
+    /// Notes that a program tries to read a file, if it is the first to do so since the file has lost a change.
+    pub(crate) fn note_read(&mut self, path: &Path) {
+        if !self.unread_losses.is_empty() && self.unread_losses.remove(&self.describe(path)) {
+            self.push_operation(Operation::new(FileCall::Read, &[path]));
+        }
+    }
+
     /// Notes an operation that fails because the disk is full.
     pub(crate) fn note_refusal(&mut self, call: FileCall, path: &Path) {
         self.push_operation(Operation { error: Some("ENOSPC"), ..Operation::new(call, &[path]) });

@@ -19,9 +19,6 @@ use super::real_folder::remove_tree;
 use super::survival::LostChanges;
 use crate::files::host::Leftovers;
 
-/// Maximum number of losses of one power loss that a report names.
-const MAX_NAMED_LOSSES: usize = 3;
-
 /// Follows the lost bytes of a file whose program may have taken them for synced.
 const RANGE_SYNC_REMARK: &str = " (sync_file_range makes nothing durable)";
 
@@ -41,7 +38,7 @@ impl Disk {
 
     /// Loses all that is not durable or, with a `stream`, a random part of it. The node's processes must never run again.
     ///
-    /// Returns what is lost, in words that follow "n1 loses".
+    /// Returns all that is lost, in phrases that follow "n1 loses" and are separated by "; ".
     pub(super) fn lose_power(&mut self, mut stream: Option<&mut Stream>) -> io::Result<Option<String>> {
         self.truncated.clear();
         self.write_ends.clear();
@@ -63,6 +60,7 @@ impl Disk {
                 let (count, plural) = (format_thousands(bytes), if bytes == 1 { "" } else { "s" });
                 let remark = if range_synced.contains(&file) { RANGE_SYNC_REMARK } else { "" };
                 losses.push(format!("{count} unsynced byte{plural} of {path}{remark}"));
+                self.unread_losses.insert(path.clone());
             }
         }
         if lost_changes.iter().any(|change| matches!(change.effect, Effect::Names(..))) {
@@ -73,12 +71,15 @@ impl Disk {
         }
         self.clear_memory()?;
         let is_named = |change: &&Change| change.paths.first().is_some_and(|path| !is_volatile(path));
-        // A renaming is how programs commit, so it must not be among the losses that are only counted.
+        // A renaming is how programs commit, so it comes first.
         let (renamings, others): (Vec<_>, Vec<_>) =
             lost_changes.iter().filter(is_named).partition(|change| change.paths.len() == 2);
+        self.unread_losses.extend(renamings.iter().chain(&others).flat_map(|change| change.paths.clone()));
         losses.splice(..0, renamings.into_iter().map(describe_change));
         losses.extend(others.into_iter().map(describe_change));
-        Ok(summarize(losses))
+
+        let distinct = Vec::from_iter(IndexSet::from_iter(losses));
+        Ok((!distinct.is_empty()).then(|| distinct.join("; ")))
     }
 
     /// Commits a random part of the journal. Returns the model by which data survives.
@@ -185,15 +186,4 @@ fn describe_change(change: &Change) -> String {
         Effect::Content(..) => "truncation",
     };
     format!("the {noun} of {}", change.paths.join(" to "))
-}
-
-/// Joins the first different losses to a phrase.
-fn summarize(losses: Vec<String>) -> Option<String> {
-    let mut losses = Vec::from_iter(IndexSet::from_iter(losses));
-    if losses.len() > MAX_NAMED_LOSSES {
-        let count = losses.split_off(MAX_NAMED_LOSSES - 1).len();
-        losses.push(format!("{} other changes", format_thousands(count as u64)));
-    }
-    let last = losses.pop()?;
-    Some(if losses.is_empty() { last } else { format!("{} and {last}", losses.join(", ")) })
 }

@@ -137,6 +137,7 @@ impl TracedMachines {
         }
         let mut result = traced.step(clocks, input);
         self.faults.end_step(traced, host, now);
+        traced.report_splits(None, &run.secrets, ctx);
         if let Some(inspection) = run.inspection.as_mut().filter(|inspection| inspection.is_running_on(me))
             && let Ok(output) = &mut result
         {

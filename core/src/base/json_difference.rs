@@ -4,8 +4,10 @@ use serde_json::Value as Json;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::text::{printable, truncate_chars};
+use crate::base::text::{format_count, printable, truncate_chars};
 
+/// Maximum number of differences in a short list.
+const MAX_DIFFERENCES: usize = 12;
 /// Maximum length of a value in a line, in characters.
 const MAX_VALUE_CHARS: usize = 72;
 /// Number of characters that are shown before the first difference of two long texts.
@@ -15,8 +17,27 @@ const MAX_ELEMENTS: usize = 8;
 /// Two lists of one length with at most this many plain values are shown whole, since they are usually tuples such as a ballot.
 const MAX_TUPLE_LENGTH: usize = 3;
 
+/// How much of the differences is put into words.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Extent {
+    /// Long values and lists are cut.
+    #[default]
+    Short,
+    /// Nothing is left out.
+    Whole,
+}
+
+impl Extent {
+    fn limit(self, short: usize) -> usize {
+        match self {
+            Extent::Short => short,
+            Extent::Whole => usize::MAX,
+        }
+    }
+}
+
 /// One place at which two values differ.
-pub(super) struct Difference<'a> {
+pub(crate) struct Difference<'a> {
     /// The way to the place, such as `log[2].term`. Empty for the whole value.
     path: String,
     kind: Kind<'a>,
@@ -27,11 +48,46 @@ enum Kind<'a> {
     Values(Option<&'a Json>, Option<&'a Json>),
     /// The elements that only the first list has, and those that only the second has.
     Elements(Vec<&'a Json>, Vec<&'a Json>),
-    /// Both lists have the same elements, but in another order from this index on.
-    Order(usize),
+    /// Both lists have the same elements, but in another order from this index on. The slices begin there.
+    Order(usize, [&'a [Json]; 2]),
 }
 
-pub(super) fn find_differences<'a>(first: &'a Json, second: &'a Json) -> Vec<Difference<'a>> {
+/// Returns a line for each change from `old` to `new`.
+pub(crate) fn list_changes(old: &Json, new: &Json, extent: Extent) -> Vec<String> {
+    list(&find_differences(old, new), extent, &|difference| {
+        difference.describe(|[old, new]| format!("{old} -> {new}"), ["removed", "added"], extent)
+    })
+}
+
+/// Returns a line for each difference between the states of two nodes.
+pub(crate) fn list_between(
+    differences: &[Difference<'_>],
+    [first, second]: [NodeId; 2],
+    extent: Extent,
+) -> Vec<String> {
+    list(differences, extent, &|difference| {
+        difference.describe(
+            |[a, b]| format!("{first} has {a}, {second} has {b}"),
+            [&format!("only {first} has"), &format!("only {second} has")],
+            extent,
+        )
+    })
+}
+
+fn list(
+    differences: &[Difference<'_>],
+    extent: Extent,
+    describe: &dyn Fn(&Difference<'_>) -> String,
+) -> Vec<String> {
+    let mut lines: Vec<String> =
+        differences.iter().take(extent.limit(MAX_DIFFERENCES)).map(describe).collect();
+    if let more @ 1.. = differences.len() - lines.len() {
+        lines.push(format!("and {}", format_count(more as u64, "more difference")));
+    }
+    lines
+}
+
+pub(crate) fn find_differences<'a>(first: &'a Json, second: &'a Json) -> Vec<Difference<'a>> {
     let mut found = Vec::new();
     compare(Some(first), Some(second), String::new(), &mut found);
     found
@@ -48,7 +104,7 @@ fn compare<'a>(
         (Some(Json::Object(first)), Some(Json::Object(second))) => {
             let dot = if path.is_empty() { "" } else { "." };
             for key in first.keys().chain(second.keys().filter(|key| !first.contains_key(*key))) {
-                compare(first.get(key), second.get(key), format!("{path}{dot}{}", shorten(key)), found);
+                compare(first.get(key), second.get(key), format!("{path}{dot}{}", printable(key)), found);
             }
         }
         (Some(Json::Array(first)), Some(Json::Array(second))) if !are_tuples(first, second) => {
@@ -71,7 +127,7 @@ fn compare_lists<'a>(first: &'a [Json], second: &'a [Json], path: String, found:
     let changed_count = first.iter().zip(second).filter(|(a, b)| a != b).count();
 
     if only_first.is_empty() && only_second.is_empty() {
-        found.push(Difference { path, kind: Kind::Order(start) });
+        found.push(Difference { path, kind: Kind::Order(start, [&first[start..], &second[start..]]) });
     } else if first.len() == second.len() && changed_count == only_first.len() {
         for index in start..first.len() {
             compare(first.get(index), second.get(index), format!("{path}[{index}]"), found);
@@ -99,70 +155,75 @@ fn subtract<'a>(list: &'a [Json], other: &[Json]) -> Vec<&'a Json> {
 
 impl Difference<'_> {
     /// Returns the number of values that differ. Another order counts as none, because correct replicas of a set often differ in that.
-    pub(super) fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         match &self.kind {
             Kind::Values(..) => 1,
             Kind::Elements(first, second) => first.len() + second.len(),
-            Kind::Order(_) => 0,
+            Kind::Order(..) => 0,
         }
     }
 
-    /// Describes the difference as a change from the first value to the second.
-    pub(super) fn describe_change(&self) -> String {
-        self.describe(|[old, new]| format!("{old} -> {new}"), ["removed", "added"])
-    }
-
-    /// Describes the difference between the states of two nodes.
-    pub(super) fn describe_between(&self, first: NodeId, second: NodeId) -> String {
-        self.describe(
-            |[a, b]| format!("{first} has {a}, {second} has {b}"),
-            [&format!("only {first} has"), &format!("only {second} has")],
-        )
-    }
-
     /// `labels` introduce the elements that only one of two lists has.
-    fn describe(&self, describe_values: impl Fn([String; 2]) -> String, labels: [&str; 2]) -> String {
+    fn describe(
+        &self,
+        describe_values: impl Fn([String; 2]) -> String,
+        labels: [&str; 2],
+        extent: Extent,
+    ) -> String {
         let text = match &self.kind {
-            Kind::Values(first, second) => describe_values(show_both(*first, *second)),
+            Kind::Values(first, second) => describe_values(show_both(*first, *second, extent)),
             Kind::Elements(first, second) => {
                 let sides =
                     labels.into_iter().zip([first, second]).filter(|(_, elements)| !elements.is_empty());
-                let parts: Vec<String> =
-                    sides.map(|(label, elements)| format!("{label} {}", show_elements(elements))).collect();
+                let parts: Vec<String> = sides
+                    .map(|(label, elements)| format!("{label} {}", show_elements(elements, extent)))
+                    .collect();
                 parts.join("; ")
             }
-            Kind::Order(index) => format!("the same elements, in another order from index {index} on"),
+            Kind::Order(index, rests) => {
+                let text = format!("the same elements, in another order from index {index} on");
+                let show_rest = |rest: &[Json]| format!("[{}]", show_elements(&Vec::from_iter(rest), extent));
+                match extent {
+                    Extent::Short => text,
+                    Extent::Whole => format!("{text}: {}", describe_values(rests.map(show_rest))),
+                }
+            }
         };
-        if self.path.is_empty() { text } else { format!("{}: {text}", self.path) }
+        if self.path.is_empty() {
+            text
+        } else {
+            format!("{}: {text}", truncate_chars(&self.path, extent.limit(2 * MAX_VALUE_CHARS)))
+        }
     }
 }
 
-fn shorten(text: &str) -> String {
-    printable(&truncate_chars(text, MAX_VALUE_CHARS))
+fn shorten(text: &str, extent: Extent) -> String {
+    printable(&truncate_chars(text, extent.limit(MAX_VALUE_CHARS)))
 }
 
 fn to_text(value: Option<&Json>) -> String {
     value.map_or_else(|| "nothing".to_owned(), Json::to_string)
 }
 
-pub(super) fn show(value: Option<&Json>) -> String {
-    shorten(&to_text(value))
+pub(crate) fn show(value: &Json, extent: Extent) -> String {
+    shorten(&value.to_string(), extent)
 }
 
 /// Shows two values. A long common start is left out, so that truncation does not hide the difference.
-fn show_both(first: Option<&Json>, second: Option<&Json>) -> [String; 2] {
+fn show_both(first: Option<&Json>, second: Option<&Json>, extent: Extent) -> [String; 2] {
     let texts = [first, second].map(to_text);
     let common = texts[0].chars().zip(texts[1].chars()).take_while(|(a, b)| a == b).count();
-    if common < MAX_VALUE_CHARS / 2 {
-        return texts.map(|text| shorten(&text));
+    if common < extent.limit(MAX_VALUE_CHARS / 2) {
+        return texts.map(|text| shorten(&text, extent));
     }
     texts.map(|text| {
-        shorten(&"..".chars().chain(text.chars().skip(common - CONTEXT_CHARS)).collect::<String>())
+        shorten(&"..".chars().chain(text.chars().skip(common - CONTEXT_CHARS)).collect::<String>(), extent)
     })
 }
 
-fn show_elements(elements: &[&Json]) -> String {
-    let shown: Vec<String> = elements.iter().take(MAX_ELEMENTS).map(|element| show(Some(element))).collect();
+fn show_elements(elements: &[&Json], extent: Extent) -> String {
+    let shown: Vec<String> =
+        elements.iter().take(extent.limit(MAX_ELEMENTS)).map(|element| show(element, extent)).collect();
     match elements.len() - shown.len() {
         0 => shown.join(", "),
         more => format!("{} and {more} more", shown.join(", ")),
@@ -188,9 +249,7 @@ mod tests {
             (json!(long), json!(format!("{long}b")), r#"..aaaaaaaaaaaa" -> ..aaaaaaaaaaaab""#),
             (json!({}), json!({ "\n": 1 }), r"\n: nothing -> 1"),
         ] {
-            let lines: Vec<_> =
-                find_differences(&old, &new).iter().map(Difference::describe_change).collect();
-            assert_eq!(lines.join(" | "), expected);
+            assert_eq!(list_changes(&old, &new, Extent::Short).join(" | "), expected);
         }
     }
 }

@@ -1,0 +1,38 @@
+//! Tells the observers where a fault `split` has cut the data that a program receives.
+
+use rumormill_core::internal::log_queue;
+use rumormill_linux::DataCut;
+
+use super::TracedProcess;
+use crate::base::id::ClientId;
+use crate::process::external_node::NodeContext;
+use crate::process::virtual_time::secrets::Secrets;
+
+impl TracedProcess {
+    /// Reports the cuts of the last step. `client` is `None` for the program of a node.
+    pub(crate) fn report_splits(
+        &mut self,
+        client: Option<ClientId>,
+        secrets: &Secrets,
+        ctx: &NodeContext<'_>,
+    ) {
+        let cuts = self.tracer.take_cuts();
+        let Some(queue) = log_queue(ctx) else { return };
+        let prefix = client.map(|client| format!("{client}: ")).unwrap_or_default();
+        for cut in cuts {
+            // The pieces of a secret would be too short to be recognised and masked.
+            let place = if secrets.is_empty() { quote_place(&cut) } else { String::new() };
+            let DataCut { early_bytes, late_bytes, .. } = cut;
+            let total = early_bytes + late_bytes;
+            let text = format!("{prefix}gets only {early_bytes} of {total} bytes at first{place}");
+            queue.push_split(ctx.host_time(), ctx.me(), text);
+        }
+    }
+}
+
+/// Returns the data on both sides of a cut, such as `: "..ength: 1" | "2\r\n"`.
+fn quote_place(cut: &DataCut) -> String {
+    let start = if cut.before.len() < cut.early_bytes { ".." } else { "" };
+    let end = if cut.after.len() < cut.late_bytes { ".." } else { "" };
+    format!(": \"{start}{}\" | \"{}{end}\"", cut.before.escape_ascii(), cut.after.escape_ascii())
+}

@@ -1,0 +1,187 @@
+//! Each row of a diagram, with its count and its times, is compared with the events of its run.
+
+use rumormill::NodeId;
+use rumormill::protocol;
+use rumormill::run::{Protocol, of, read};
+use rumormill::sim::{MultiObserver, Observer, TraceEvent};
+use rumormill::time::Time;
+use rumormill_core::internal::{Focus, LaneState, Mark, Row, Shape, Timeline};
+use serde_json::{Value as Json, json};
+
+use super::laws::Ring;
+use super::replicas::List;
+use crate::support::few_or_many;
+
+/// What a row can claim about an event, besides its time and its text.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Claim {
+    Delivered(NodeId, NodeId),
+    Dropped(NodeId, NodeId),
+    Logs(NodeId),
+    Becomes(NodeId, LaneState),
+    Request(usize),
+}
+
+struct Fact {
+    at: Time,
+    claim: Claim,
+    text: String,
+}
+
+#[derive(Default)]
+struct Facts(Vec<Fact>);
+
+impl Observer for Facts {
+    fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
+        let (claim, text) = match *event {
+            TraceEvent::Deliver(envelope, body) => {
+                (Claim::Delivered(envelope.src, envelope.dst), body.body())
+            }
+            TraceEvent::Drop(envelope, _, body) => (Claim::Dropped(envelope.src, envelope.dst), body.body()),
+            TraceEvent::Log(node, line) => (Claim::Logs(node), line.to_owned()),
+            TraceEvent::Crash(node) | TraceEvent::Wipe(node) | TraceEvent::WritesLost(node) => {
+                (Claim::Becomes(node, LaneState::Down), String::new())
+            }
+            TraceEvent::Pause(node) => (Claim::Becomes(node, LaneState::Paused), String::new()),
+            TraceEvent::Start(node, _) | TraceEvent::Resume(node) => {
+                (Claim::Becomes(node, LaneState::Up), String::new())
+            }
+            TraceEvent::Invoke(operation, ..)
+            | TraceEvent::Response(operation, ..)
+            | TraceEvent::TimedOut(operation, ..)
+            | TraceEvent::RequestDropped(operation, ..)
+            | TraceEvent::RequestUnread(operation, ..) => (Claim::Request(operation), String::new()),
+            _ => return,
+        };
+        self.0.push(Fact { at, claim, text });
+    }
+}
+
+/// Returns whether a text has the numbers of a label in their order. `3..9` stands for any from 3 to 9.
+fn has_numbers_of(text: &str, label: &str) -> bool {
+    let mut numbers =
+        text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse::<u64>().ok());
+    let words: Vec<&str> = label.split(|c: char| !c.is_alphanumeric() && c != '.').collect();
+    words.iter().enumerate().all(|(index, word)| {
+        let (first, last) = word.split_once("..").unwrap_or((word, word));
+        match (first.parse::<u64>(), last.parse::<u64>()) {
+            // A label counts the records that it leaves out.
+            _ if words.get(index + 1) == Some(&"more") => true,
+            (Ok(first), Ok(last)) => numbers.any(|number| (first..=last).contains(&number)),
+            _ => true,
+        }
+    })
+}
+
+/// Returns whether a time is printed as this number of seconds.
+fn is_printed_as(time: Time, seconds: &str) -> bool {
+    let decimals = seconds.split_once('.').map_or(0, |(_, decimals)| decimals.len());
+    let error = (time.as_nanos() as f64 / 1e9 - seconds.parse::<f64>().unwrap()).abs();
+    error <= 0.500_001 / 10_f64.powi(decimals as i32)
+}
+
+fn list_claims(row: &Row) -> Vec<Claim> {
+    match &row.shape {
+        Shape::Arrows(arrows) => Vec::from_iter(arrows.iter().map(|arrow| {
+            if arrow.is_dropped {
+                Claim::Dropped(arrow.src, arrow.dst)
+            } else {
+                Claim::Delivered(arrow.src, arrow.dst)
+            }
+        })),
+        Shape::Marks(Mark::Log, nodes) => nodes.iter().copied().map(Claim::Logs).collect(),
+        Shape::Marks(Mark::Becomes(state), nodes) => {
+            nodes.iter().map(|node| Claim::Becomes(*node, *state)).collect()
+        }
+        Shape::Marks(Mark::Request, _) => vec![Claim::Request(row.operation.unwrap())],
+        Shape::Marks(Mark::Note, _) | Shape::Fault | Shape::Gap => Vec::new(),
+    }
+}
+
+/// Checks a row, and returns how often it says that it happens.
+fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
+    let find_remark = |prefix: &str| row.remark.split(", ").find_map(|remark| remark.strip_prefix(prefix));
+    let count = find_remark("x").map_or(1, |count| count.replace(',', "").parse().unwrap());
+    let until = find_remark("until ").map(|time| time.trim_end_matches(" s"));
+    let label = row.label.to_string();
+    let claims = list_claims(row);
+
+    let mut first_times = Vec::new();
+    let mut has_last = until.is_none();
+    for claim in &claims {
+        let fits = |fact: &&Fact| {
+            fact.claim == *claim
+                && fact.at >= row.at
+                && (fact.text.is_empty() || has_numbers_of(&fact.text, &label))
+        };
+        let times: Vec<Time> = facts.0.iter().filter(fits).map(|fact| fact.at).collect();
+        let Some(last) = times.get(count - 1) else {
+            return Err(format!("{claim:?} happens only {} times", times.len()));
+        };
+        if let Some(until) = until {
+            if last.as_nanos() as f64 / 1e9 > until.parse().unwrap() && !is_printed_as(*last, until) {
+                return Err(format!("{claim:?} has happened {count} times only at {last}"));
+            }
+            has_last |= times.iter().any(|time| is_printed_as(*time, until));
+        }
+        first_times.push(times[0]);
+    }
+
+    // The copy that arrives first may be one for a node without a lane.
+    if !claims.is_empty() && (!first_times.contains(&row.at) || !(has_last || find_remark("also ").is_some()))
+    {
+        return Err("nothing happens at one of its times".to_owned());
+    }
+    Ok(count)
+}
+
+fn draw_scenario(name: &str, workload: &str, seed: u64) -> Json {
+    let latency = [json!({ "constant": "5ms" }), json!({ "exponential": { "mean": "60ms" } })];
+    let faults = [
+        json!({ "partition": "isolate-one" }),
+        json!({ "crash": ["n1"] }),
+        json!({ "cut": { "from": ["n0"], "to": ["n2"] } }),
+        json!({ "pause": ["n2"] }),
+        json!({ "hold": { "from": ["n1"], "to": ["n0"] } }),
+        json!({ "link": { "loss": 0.3, "duplicate": 0.2 } }),
+        json!({ "wipe": ["n0"] }),
+    ];
+    let fault = |number: u64| {
+        let index = (seed + 3 * number) as usize % faults.len();
+        json!({ "at": format!("{}ms", 500 + 1_300 * number), "for": "1100ms", "fault": faults[index] })
+    };
+    json!({
+        "name": "truth", "seed": seed, "nodes": ([3, 4, 8][seed as usize % 3]), "protocol": { name: {} },
+        "network": { "latency": latency[seed as usize % 2] }, "settle": "6s",
+        "workload": { workload: { "rate": 2.0, "time_limit": "4s" } }, "faults": [fault(0), fault(1)],
+    })
+}
+
+#[test]
+fn every_row_is_true_as_often_as_it_says() {
+    let built_in = protocol::all();
+    let mut protocols: Vec<(&str, &str, &dyn Protocol)> =
+        vec![("ring", "lin-kv", of::<Ring>()), ("list", "convergence", of::<List>())];
+    let with_nodes = built_in.iter().filter(|entry| !["command", "requests"].contains(&entry.name));
+    protocols.extend(with_nodes.map(|entry| (entry.name, entry.workload, entry.protocol)));
+
+    let mut folded_count = 0;
+    for (number, (name, workload, protocol)) in (0..).zip(protocols) {
+        for seed in number..number + few_or_many(3, 42) {
+            let text = draw_scenario(name, workload, seed).to_string();
+            let scenario = read(protocol, "a test's scenario", &text).unwrap();
+            let mut timeline = Timeline::default();
+            let mut facts = Facts::default();
+            let summary =
+                protocol.run(&scenario, None, Some(&mut MultiObserver(vec![&mut timeline, &mut facts])));
+
+            let focus = Focus::new(summary.evidence(), &summary.problems);
+            for row in [12, 60].into_iter().flat_map(|max_rows| timeline.select(&focus, max_rows).rows) {
+                let count =
+                    check_row(&row, &facts).unwrap_or_else(|why| panic!("{why}\n{row}\n{row:?}\n{text}"));
+                folded_count += usize::from(count > 1);
+            }
+        }
+    }
+    assert!(folded_count > 100, "only {folded_count} rows repeat");
+}
