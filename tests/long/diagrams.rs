@@ -584,5 +584,5 @@ fn a_forbidden_line_is_traced_to_the_held_message_and_not_to_the_last_request() 
 #[test]
 fn a_split_shows_where_the_data_was_cut() {
     let split = json!({ "at": "500ms", "for": "500ms", "fault": { "split": { "nodes": ["db"] } } });
-    check_service("short-read", &[100, 600], &split, &["of 7 bytes at first", "\" | \""], &[]);
+    check_service("short-read", &[100, 600], &split, &["of 7 bytes at first", "**", "\\n\""], &[]);
 }

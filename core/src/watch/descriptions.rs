@@ -8,7 +8,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeSet;
 pub use crate::base::rounded::format_seconds;
 use crate::base::rounded::{format_span, format_time};
-use crate::base::text::{printable, truncate_chars};
+use crate::base::text::{format_thousands, printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::node::wire::Payload;
 use crate::sim::Cause;
@@ -87,6 +87,20 @@ fn compact_json(json: &str) -> String {
 /// Iterates over the losses that the text of a [`FilesLost`](crate::sim::TraceEvent::FilesLost) lists.
 pub(crate) fn split_losses(text: &str) -> impl Iterator<Item = &str> {
     text.split("; ")
+}
+
+/// Joins the first few losses to a phrase, and counts the others.
+pub(crate) fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> String {
+    const MAX_NAMED: usize = 3;
+    let losses = Vec::from_iter(losses);
+    if losses.len() > MAX_NAMED {
+        let others = format_thousands((losses.len() + 1 - MAX_NAMED) as u64);
+        return format!("{} and {others} other changes", losses[..MAX_NAMED - 1].join(", "));
+    }
+    match losses.split_last() {
+        Some((last, first)) if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        Some(_) | None => losses.concat(),
+    }
 }
 
 /// Describes the stall of a thread: "thread 3 stalls for 4 ms before write".

@@ -26,6 +26,8 @@ const MAX_RELATED: usize = 8;
 const MAX_CONCURRENT: usize = 32;
 /// Minimum pause between the load and the final requests.
 const MIN_SETTLE: Span = Span::from_millis(900);
+/// An input may have caused an exit or a forbidden line if it is at most this old.
+const MAX_AGE: Span = Span::from_secs(1);
 
 /// Flows by their indices, in each list the most telling first.
 #[derive(Debug, Default)]
@@ -323,7 +325,11 @@ impl<'r, 'a> Chooser<'r, 'a> {
                 }
             }
         }
-        inputs.into_iter().max().map(|(_, flow)| flow)
+        let ((at, ..), flow) = inputs.into_iter().max()?;
+        // A node that fails after a restart may fail at what it has stored for an older input.
+        let has_restarted =
+            focus.nodes.first().is_some_and(|node| self.analysis.next_outage(*node, at).is_some());
+        (has_restarted || focus.until?.since(at) <= MAX_AGE).then_some(flow)
     }
 
     /// Returns the flows with the clearest sign of trouble. Among equals, they have the values of the failed

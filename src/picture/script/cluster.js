@@ -46,7 +46,10 @@ function paintCluster(canvas, state, { value, node: selected = null, message = n
 }
 
 // Returns whether a program has failed with this log line.
-const isFatalLine = ({ logs, failure }, line) => logs.node[line] === failure?.node && logs.text[line] === failure.line;
+function isFatalLine({ logs, failure }, line) {
+  const isEqual = (other) => logs.node[other] === failure?.node && logs.text[other] === failure.line && logs.at[other] <= failure.at;
+  return isEqual(line) && !logs.text.some((_, other) => other > line && isEqual(other));
+}
 
 // Draws the last log line of a node below it, as wide as the nodes beside it allow.
 function paintLastLine({ canvas, run, state, points, radius }, node) {

@@ -1,4 +1,5 @@
-//! Each row of a diagram, with its count and its times, is compared with the events of its run.
+//! The messages, log lines, requests and outages of diagrams are compared with the events of their runs, with
+//! their texts, counts and times. The nodes are in Rust, so files and calls are left to other tests.
 
 use rumormill::NodeId;
 use rumormill::protocol;
@@ -57,8 +58,9 @@ impl Observer for Facts {
     }
 }
 
-/// Returns whether a text has the numbers of a label in their order. `3..9` stands for any from 3 to 9.
-fn has_numbers_of(text: &str, label: &str) -> bool {
+/// Returns whether a text has the words of a label, and its numbers in their order.
+/// `3..9` stands for any from 3 to 9.
+fn is_labelled_as(text: &str, label: &str) -> bool {
     let mut numbers =
         text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse::<u64>().ok());
     let words: Vec<&str> = label.split(|c: char| !c.is_alphanumeric() && c != '.').collect();
@@ -68,7 +70,7 @@ fn has_numbers_of(text: &str, label: &str) -> bool {
             // A label counts the records that it leaves out.
             _ if words.get(index + 1) == Some(&"more") => true,
             (Ok(first), Ok(last)) => numbers.any(|number| (first..=last).contains(&number)),
-            _ => true,
+            _ => *word == "more" || word.contains('.') || text.contains(word),
         }
     })
 }
@@ -112,7 +114,7 @@ fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
         let fits = |fact: &&Fact| {
             fact.claim == *claim
                 && fact.at >= row.at
-                && (fact.text.is_empty() || has_numbers_of(&fact.text, &label))
+                && (fact.text.is_empty() || is_labelled_as(&fact.text, &label))
         };
         let times: Vec<Time> = facts.0.iter().filter(fits).map(|fact| fact.at).collect();
         let Some(last) = times.get(count - 1) else {
@@ -158,7 +160,7 @@ fn draw_scenario(name: &str, workload: &str, seed: u64) -> Json {
 }
 
 #[test]
-fn every_row_is_true_as_often_as_it_says() {
+fn rows_are_true_as_often_as_they_say() {
     let built_in = protocol::all();
     let mut protocols: Vec<(&str, &str, &dyn Protocol)> =
         vec![("ring", "lin-kv", of::<Ring>()), ("list", "convergence", of::<List>())];

@@ -11,6 +11,7 @@ use crate::base::time::Time;
 use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{
     describe_message_drop, describe_payload, describe_stall, describe_wait, fault, format_seconds,
+    split_losses, summarize_losses,
 };
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
@@ -90,7 +91,8 @@ impl Diagram {
             TraceEvent::Synced { node, .. } => self.add_note(now, *node, "has synced"),
             TraceEvent::WritesLost(node) => self.add_note(now, *node, "loses unsynced writes"),
             TraceEvent::FilesLost(node, text) => {
-                self.add_note(now, *node, &format!("loses {}", escape(text)))
+                let text = summarize_losses(split_losses(text));
+                self.add_note(now, *node, &format!("loses {}", escape(&text)))
             }
             TraceEvent::Stall { node, thread, call, lasts } => {
                 self.add_note(now, *node, &escape(&describe_stall(*thread, call, *lasts)))

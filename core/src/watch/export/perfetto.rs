@@ -15,7 +15,8 @@ use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::{Cause, Envelope, TraceEvent};
 use crate::watch::descriptions::{
-    describe_drop, describe_message_drop, describe_stall, describe_wait, fault,
+    describe_drop, describe_message_drop, describe_stall, describe_wait, fault, split_losses,
+    summarize_losses,
 };
 use crate::watch::recording::body_type;
 
@@ -144,9 +145,10 @@ impl PerfettoEncoder {
             }
             TraceEvent::Synced { node, .. } => self.add_marker(now, node, "synced"),
             TraceEvent::WritesLost(node) => self.add_marker(now, node, "loses unsynced writes"),
-            TraceEvent::FilesLost(node, text) | TraceEvent::ChangeLost(node, text) => {
-                self.add_marker(now, node, &format!("loses {text}"))
+            TraceEvent::FilesLost(node, text) => {
+                self.add_marker(now, node, &format!("loses {}", summarize_losses(split_losses(text))))
             }
+            TraceEvent::ChangeLost(node, text) => self.add_marker(now, node, &format!("loses {text}")),
             TraceEvent::Split(node, text) => self.add_marker(now, node, text),
             TraceEvent::Stall { node, thread, call, lasts } => {
                 self.add_marker(now, node, &describe_stall(thread, call, lasts));

@@ -18,7 +18,9 @@ use crate::node::inspection::InspectedState;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::{describe_payload, describe_wait, format_seconds, payload_type};
+use crate::watch::descriptions::{
+    describe_payload, describe_wait, format_seconds, payload_type, split_losses, summarize_losses,
+};
 use crate::watch::packets::{NewPacketReader, PacketReader, read_event};
 use crate::watch::selection::Timeline;
 use crate::watch::transcript::Window;
@@ -440,7 +442,8 @@ impl Observer for Recorder {
             TraceEvent::WritesLost(node) => record_lifecycle(*node, Lifecycle::LosesWrites),
             TraceEvent::FilesLost(node, text) => {
                 record_lifecycle(*node, Lifecycle::LosesWrites);
-                self.recording.lost_files.insert(self.recording.lives.len() - 1, (*text).to_owned());
+                let losses = summarize_losses(split_losses(text));
+                self.recording.lost_files.insert(self.recording.lives.len() - 1, losses);
             }
             TraceEvent::Asks(..)
             | TraceEvent::Packet { .. }

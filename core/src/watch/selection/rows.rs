@@ -8,7 +8,7 @@ use super::analysis::{Analysis, FaultPeriod, Request, Role};
 use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
 use super::candidates::{Candidate, Subject};
 use super::choice::SMALL_CLUSTER;
-use super::contrast::{FEW, Novelty};
+use super::contrast::Novelty;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
 use super::folding::fold_labels;
 use super::labels::{Label, Labeller, is_http_flow, is_http_request};
@@ -24,6 +24,7 @@ use crate::base::text::{format_count, format_thousands, printable, truncate_char
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Activity, FaultKind};
 use crate::sim::{Cause, Envelope};
+use crate::watch::descriptions::summarize_losses;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::problem_title;
 use crate::workload::request_texts::{DescribeRequest, find_wording};
@@ -591,7 +592,7 @@ impl<'a> RowWriter<'a> {
         let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
         let describe_loss = |position: usize| match &self.analysis.list_losses(position)[..] {
             [] => verb(Life::LosesWrites).to_owned(),
-            losses => format!("loses {}", printable(&summarize_losses(losses))),
+            losses => format!("loses {}", printable(&summarize_losses(losses.iter().copied()))),
         };
         let is_one_loss = life == Life::LosesWrites && nodes.len() == 1;
         let predicate = if is_one_loss { describe_loss(position) } else { verb(life).to_owned() };
@@ -813,18 +814,6 @@ impl<'a> RowWriter<'a> {
         }
         let omitted = (!text.is_empty()).then(|| format!("not shown: {text}"));
         Vec::from_iter(omitted.into_iter().chain(self.calls.advice.clone())).join("; ")
-    }
-}
-
-/// Joins the first few losses to a phrase, and counts the others. There must be at least one.
-fn summarize_losses(losses: &[&str]) -> String {
-    if losses.len() > FEW {
-        let others = format_thousands((losses.len() + 1 - FEW) as u64);
-        return format!("{} and {others} other changes", losses[..FEW - 1].join(", "));
-    }
-    match losses.split_last() {
-        Some((last, first)) if !first.is_empty() => format!("{} and {last}", first.join(", ")),
-        Some(_) | None => losses.concat(),
     }
 }
 

@@ -355,7 +355,7 @@ impl Timeline {
     /// Adds a change to the lost writes that were observed last.
     fn push_lost_change(&mut self, change: &str) {
         if let Some(Entry { event: Event::Life(_, Life::LosesWrites), body, .. }) = self.entries.last_mut() {
-            let change = truncate_chars(change, MAX_CHANGE_CHARS);
+            let change = shorten_change(change);
             let separator = if body.is_empty() { "" } else { "\n" };
             let line = format!("{separator}the unsynced write `{change}`");
             *body = (std::mem::take(body).into_string() + &line).into();
@@ -374,6 +374,16 @@ impl Timeline {
             false
         });
     }
+}
+
+/// Cuts the middle out of a long change. Its start names the place, and its end is that of the lost value.
+fn shorten_change(change: &str) -> String {
+    let length = change.chars().count();
+    if length <= MAX_CHANGE_CHARS {
+        return change.to_owned();
+    }
+    let start = truncate_chars(change, MAX_CHANGE_CHARS / 3);
+    start.chars().chain(change.chars().skip(length - 2 * MAX_CHANGE_CHARS / 3)).collect()
 }
 
 impl Observer for Timeline {

@@ -8,6 +8,9 @@ use crate::base::id::ClientId;
 use crate::process::external_node::NodeContext;
 use crate::process::virtual_time::secrets::Secrets;
 
+/// Maximum length of a word at a cut that is shown, in bytes. A longer one may be a password or a token.
+const MAX_SHOWN_WORD_BYTES: usize = 3;
+
 impl TracedProcess {
     /// Reports the cuts of the last step. `client` is `None` for the program of a node.
     pub(crate) fn report_splits(
@@ -30,9 +33,17 @@ impl TracedProcess {
     }
 }
 
-/// Returns the data on both sides of a cut, such as `: "..ength: 1" | "2\r\n"`.
+/// Returns the data on both sides of a cut, such as `: "..*****: 1" | "2\r\n"`. Longer words are masked.
 fn quote_place(cut: &DataCut) -> String {
-    let start = if cut.before.len() < cut.early_bytes { ".." } else { "" };
-    let end = if cut.after.len() < cut.late_bytes { ".." } else { "" };
-    format!(": \"{start}{}\" | \"{}{end}\"", cut.before.escape_ascii(), cut.after.escape_ascii())
+    let mut data = [&cut.before[..], &cut.after].concat();
+    for word in data.split_mut(u8::is_ascii_whitespace).filter(|word| word.len() > MAX_SHOWN_WORD_BYTES) {
+        for byte in word.iter_mut().filter(|byte| byte.is_ascii_alphanumeric() || !byte.is_ascii()) {
+            *byte = b'*';
+        }
+    }
+
+    let (before, after) = data.split_at(cut.before.len());
+    let start = if before.len() < cut.early_bytes { ".." } else { "" };
+    let end = if after.len() < cut.late_bytes { ".." } else { "" };
+    format!(": \"{start}{}\" | \"{}{end}\"", before.escape_ascii(), after.escape_ascii())
 }
