@@ -5,9 +5,7 @@
 //! [`findings`] groups, saves and shrinks those that fail.
 
 mod calibration;
-mod client_pauses;
 pub(crate) mod difference;
-mod failovers;
 pub(crate) mod findings;
 pub(crate) mod hunt;
 pub(crate) mod hunt_result;
@@ -19,16 +17,15 @@ pub(crate) mod plan;
 pub(crate) mod progress;
 pub(crate) mod reach;
 pub(crate) mod regression;
-mod resumed_actions;
 pub(crate) mod runner;
 pub(crate) mod saved_requests;
 pub(crate) mod seeds;
 pub(crate) mod settings;
 pub(crate) mod step_coverage;
-mod steps;
 pub(crate) mod stored_hunt;
+mod strategies;
+mod strategy;
 pub(crate) mod subject;
 pub(crate) mod tally;
 pub(crate) mod tracing;
-mod unsynced_acks;
 pub(crate) mod variables;

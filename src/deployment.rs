@@ -227,21 +227,32 @@ pub(crate) struct FaultLimits {
 /// The word for all kinds of faults that apply to the nodes.
 pub(crate) const ALL_KINDS: &str = "all";
 
-/// A kind of random fault, or "all".
+/// A kind of random fault, "all", or a kind to leave out, such as "-clock-step".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
 #[schemars(rename_all = "lowercase")]
 pub(crate) enum KindName {
     All,
     #[schemars(untagged)]
     One(NemesisKind),
+    #[schemars(untagged)]
+    Without(ExcludedKind),
 }
+
+/// A minus, and a kind of fault that is not drawn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+pub(crate) struct ExcludedKind(
+    #[schemars(with = "String", regex(pattern = "^-[a-z-]+$"))] pub(crate) NemesisKind,
+);
 
 /// A derived implementation would not say which kinds there are.
 impl<'de> Deserialize<'de> for KindName {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<KindName, D::Error> {
-        match String::deserialize(deserializer)?.as_str() {
-            ALL_KINDS => Ok(KindName::All),
-            name => NemesisKind::deserialize(serde::de::value::StrDeserializer::new(name)).map(KindName::One),
+        let read = |name| NemesisKind::deserialize(serde::de::value::StrDeserializer::new(name));
+        let name = String::deserialize(deserializer)?;
+        match name.strip_prefix('-') {
+            Some(excluded) => read(excluded).map(|kind| KindName::Without(ExcludedKind(kind))),
+            None if name == ALL_KINDS => Ok(KindName::All),
+            None => read(&name).map(KindName::One),
         }
     }
 }

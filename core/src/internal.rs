@@ -23,6 +23,7 @@ pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
+pub use crate::run::anchors::{AnchoredRun, run_anchored};
 pub use crate::run::determinism::find_differing_event;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
 pub use crate::run::explore::recovery::can_crash_in_recovery;
@@ -59,9 +60,11 @@ pub use crate::scenario::needs::check_fault_needs;
 use crate::scenario::regions::Regions;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::scenario::system::{SystemChoices, with_drawn_system};
+pub use crate::scenario::system::{roles_of, to_driver};
 pub use crate::scenario::variation::with_random_rare_paths;
 pub use crate::sim::aimed_faults::aimed_hits;
 pub use crate::sim::continuation::with_next_observer;
+pub use crate::sim::fault::group::FaultGroup;
 pub use crate::sim::fault::long_outage::MIN_LONG_OUTAGE_WINDOW;
 pub use crate::sim::fault::machine::{
     BadLookups, ChildKill, ClockStep, FullDisk, Hosts, LookupError, NewAddress,
@@ -69,16 +72,18 @@ pub use crate::sim::fault::machine::{
 pub use crate::sim::fault::program::words::{FaultName, name_program_fault};
 pub use crate::sim::fault::program::{FaultNeed, FaultTiming, ProgramFault, program_fault};
 pub use crate::sim::fault::scope::{ACTION_TIME, FaultScope, LinkSet};
-pub use crate::sim::fault::swarm::DEFAULT_KINDS;
 pub use crate::sim::fault::system::{Action, ClientCut, Direction, OneClient, Stop};
+pub use crate::sim::fault::table::{Drawn, KindRow};
 pub use crate::sim::fault::tcp::{ResetMoment, TcpFault};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
 pub use crate::sim::reactive::busiest::BusiestFinder;
 pub use crate::sim::reactive::cues::{Cue, CueFinder, CueKind};
 pub use crate::sim::reactive::reactor::Reactor;
-pub use crate::sim::reactive::steering::{FaultDriver, SharedDriver, Steering, count_restarts};
+pub use crate::sim::reactive::steering::{Steering, count_restarts};
 pub use crate::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
+pub use crate::sim::script::AnchoredFault;
+pub use crate::sim::script::driver::{Driver, FiredFault, SharedDriver, lock_driver};
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::packets::{Arrival, DrawRows, NewPacketReader, PacketReader, PacketText, Passage};
 use crate::watch::recording::Recorder;
@@ -97,6 +102,15 @@ pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
 pub use crate::workload::synopsis::format_all_nodes;
 
+/// Steps, and the scripts that wait for them.
+pub mod script {
+    pub use crate::sim::script::chains::Chains;
+    pub use crate::sim::script::effect::{Absence, Effect, Target};
+    pub use crate::sim::script::{Anchor, Cue, Line, Mark, Rest, Round, Script, TICK, scale};
+    pub use crate::sim::step::log::{StepLog, UsualTask};
+    pub use crate::sim::step::roles::Roles;
+    pub use crate::sim::step::{Arrival, Clients, Step, StepEvent, StepFinder, TaskClass, Transport};
+}
 pub mod selection;
 
 /// Whether the simulator was compiled with the optimiser.

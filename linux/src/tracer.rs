@@ -56,6 +56,8 @@ pub struct StepEvents {
     pub caveats: Vec<Caveat>,
     pub child_exits: Vec<ChildExit>,
     pub stalls: Vec<ThreadStall>,
+    /// How often a thread has waited after a change of a file.
+    pub separation_count: u32,
 }
 
 /// The start and the end of a node.
@@ -246,6 +248,11 @@ impl Tracer {
         self.files.mount.as_mut().is_some_and(|mount| mount.wake_synced_threads(&mut self.node.scheduler))
     }
 
+    /// Lets some time pass after each change of a file from now on.
+    pub fn separate_changes(&mut self) {
+        self.turns.stalls.separates_changes = true;
+    }
+
     /// Sets how threads stall from now on, if at all.
     pub fn set_stall_pace(&mut self, pace: Option<StallPace>) {
         self.turns.stalls.set_pace(pace);
@@ -332,6 +339,7 @@ impl Tracer {
             caveats: self.node.notes.take_caveats(),
             child_exits: std::mem::take(&mut self.node.exits.children),
             stalls: std::mem::take(&mut self.turns.stalls.begun),
+            separation_count: std::mem::take(&mut self.turns.stalls.separation_count),
         }
     }
 }

@@ -7,7 +7,6 @@ use std::ops::Range;
 use rumormill_core::internal::{FaultScope, with_lookahead};
 
 use super::hunt::{Hunt, MeasuredRun};
-use super::hunt_result::Calibrated;
 use super::pace::Pace;
 use super::plan::{Measurements, Plan};
 use super::progress::StatusLine;
@@ -90,13 +89,10 @@ struct Calibration<'a> {
     status: StatusLine,
 }
 
-/// Returns the plan of a hunt and the settings that were chosen for it, or `None` if the hunt ends here.
+/// Returns the plan of a hunt, or `None` if the hunt ends here.
 ///
 /// `count_run` gets the trials that fail, or that keep the hunt from passing.
-pub(super) fn calibrate(
-    hunt: &Hunt<'_>,
-    count_run: &dyn Fn(MeasuredRun),
-) -> Result<Option<(Plan, Calibrated)>, Failure> {
+pub(super) fn calibrate(hunt: &Hunt<'_>, count_run: &dyn Fn(MeasuredRun)) -> Result<Option<Plan>, Failure> {
     let mut settings = hunt.settings.clone();
     let scenario = (hunt.load)(&settings)?;
     // The timeout of a command follows from the time limit, which the hunt changes.

@@ -13,7 +13,7 @@ use super::hunt_result::Finding;
 use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
 use super::progress::ProgressOutput;
-use super::reach::FaultGroup;
+use super::reach::{FaultGroup, list_effective_groups};
 use super::subject::Subject;
 use super::tally::Cause;
 use crate::base::hash::IndexMap;
@@ -69,6 +69,13 @@ pub(crate) struct FailedRun {
     pub(super) scenario: Scenario,
     /// What the shrinker needs of the run. Without it, the run is repeated.
     pub(super) observed: Option<Arc<ObservedRun>>,
+    /// The strategy of its seed, if it is the run of a hunt.
+    pub(super) strategy: Option<&'static str>,
+}
+
+/// Returns words for the strict disk, if the seed of a hunt has drawn it, and the shrinker has not removed it.
+fn name_strict_disk(scenario: &Scenario) -> Option<String> {
+    scenario.system.as_ref()?.strict_disk.then(|| "the strict disk".to_owned())
 }
 
 impl FailedRun {
@@ -76,10 +83,11 @@ impl FailedRun {
     pub(super) fn new(scenario: Scenario, summary: &Summary) -> FailedRun {
         FailedRun {
             cause: Cause::of_failure(&scenario, summary),
-            faults: FaultGroup::list_effective(&scenario, summary),
+            faults: list_effective_groups(&scenario, summary),
             count: 1,
             scenario,
             observed: None,
+            strategy: None,
         }
     }
 
@@ -105,7 +113,8 @@ impl FailedRun {
             identity,
             message,
             faults: self.faults.clone(),
-            needs: Vec::new(),
+            needs: Vec::from_iter(name_strict_disk(&self.scenario)),
+            strategy: self.strategy.map(str::to_owned),
             is_minimal: false,
             runs: self.count,
             untested_runs: self.count - 1,
@@ -279,7 +288,7 @@ impl Examiner<'_> {
             accept: scenario.system.as_ref().and(format_entry(&cause, &faults)),
             message: cause.message,
             faults,
-            needs: shrunk.needs,
+            needs: shrunk.needs.into_iter().chain(name_strict_disk(scenario)).collect(),
             is_minimal: shrunk.continue_command.is_none(),
             file: Some(path),
             continue_command: shrunk.continue_command,
@@ -323,6 +332,7 @@ mod tests {
             message: String::new(),
             faults: faults.iter().copied().collect(),
             needs: Vec::new(),
+            strategy: None,
             is_minimal: true,
             runs: 1,
             untested_runs: 0,

@@ -36,6 +36,7 @@ mod deadline;
 mod journal;
 mod measured_run;
 mod repetition;
+mod tried_steps;
 
 pub(crate) use deadline::with_grace;
 use journal::Journal;
@@ -128,9 +129,8 @@ impl Hunt<'_> {
             journal.result.calibration_runs += 1;
         };
         let mut seeds = self.batch.runs.start..self.batch.runs.start;
-        if let Some((plan, calibrated)) = calibrate(self, &count_trial)? {
-            lock(journal).result.settings = Some(calibrated);
-            lock(journal).result.scenario = Some(plan.to_hash());
+        if let Some(plan) = calibrate(self, &count_trial)? {
+            plan.describe(&mut lock(journal).result);
 
             let mut batch = self.batch.clone();
             batch.stop.duration =

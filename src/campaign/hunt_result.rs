@@ -1,6 +1,6 @@
 //! The result of a hunt, as `--json` prints it and `--out` stores it. The results of shards add up.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
@@ -55,7 +55,29 @@ pub(crate) struct HuntResult {
     /// False after a signal, and while the hunt is under way.
     pub(crate) complete: bool,
     pub(crate) reached: Reach,
+    /// The number of runs of each strategy.
+    #[serde(default)]
+    pub(crate) strategies: BTreeMap<String, u64>,
+    /// The strategies for which the system has no use, each with the reason.
+    #[serde(default)]
+    pub(crate) inapplicable: BTreeMap<String, String>,
+    #[serde(default)]
+    pub(crate) not_tried: Vec<NotTried>,
     pub(crate) failures: Vec<Finding>,
+}
+
+/// Something that a hunt has left out, although it might find a failure.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NotTried {
+    pub(crate) what: String,
+    /// The reason, or the option that would add it.
+    pub(crate) why: String,
+}
+
+impl NotTried {
+    pub(crate) fn new(what: &str, why: &str) -> NotTried {
+        NotTried { what: what.to_owned(), why: why.to_owned() }
+    }
 }
 
 /// A seed whose runs differ.
@@ -83,6 +105,9 @@ pub(crate) struct Calibrated {
     pub(crate) rate: f64,
     /// `None` if there are no stress runs.
     pub(crate) stress: Option<Stress>,
+    /// About how many runs try every fault at every step of the requests and timers.
+    #[serde(default)]
+    pub(crate) runs_for_steps: Option<u64>,
 }
 
 /// Runs that fail in the same way, and have the faults that one of them needs.
@@ -108,6 +133,9 @@ pub(crate) struct Finding {
     pub(crate) untested_runs: u64,
     /// The seed that `file` comes from.
     pub(crate) seed: u64,
+    /// The strategy of that seed. `None` outside a hunt, and in hunts that were stored without it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) strategy: Option<String>,
     /// `None` if it could not be written.
     #[serde(serialize_with = "serialize_lossily")]
     pub(crate) file: Option<PathBuf>,
@@ -253,7 +281,23 @@ impl HuntResult {
         self.spins |= other.spins;
         self.complete &= other.complete;
         self.reached.add(&other.reached);
+        for (name, count) in other.strategies {
+            *self.strategies.entry(name).or_default() += count;
+        }
+        self.inapplicable.extend(other.inapplicable);
+        for entry in other.not_tried {
+            if !self.not_tried.contains(&entry) {
+                self.not_tried.push(entry);
+            }
+        }
         self.add_failures(other.failures);
+    }
+
+    /// Returns about how many runs would try all steps, if the hunt passes with fewer and has left some untried.
+    pub(crate) fn count_runs_for_steps(&self) -> Option<u64> {
+        let count = self.settings?.runs_for_steps?;
+        (self.verdict() == Verdict::Pass && self.tally.runs < count && self.reached.steps.has_untried())
+            .then_some(count)
     }
 
     /// Returns why the hunt proves nothing, if it has found no failure and does not pass.

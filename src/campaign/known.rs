@@ -11,7 +11,7 @@ use super::findings::save::with_identity;
 use super::findings::shrink::ScenarioRun;
 use super::needs::{Control, CrashSubstitute};
 use super::plan::kinds;
-use super::reach::FaultGroup;
+use super::reach::list_effective_groups;
 use super::settings::Settings;
 use super::subject::Subject;
 use super::tally::{Cause, KnownRun, KnownTally, RunOutcome};
@@ -179,7 +179,7 @@ impl Sorting {
     fn count_unjudged(&mut self) {
         let has_faults =
             |run: &ScenarioRun| fault_coverage(&run.summary, &run.scenario) == FaultCoverage::SomeTookEffect;
-        let list_faults = |run: &ScenarioRun| FaultGroup::list_effective(&run.scenario, &run.summary);
+        let list_faults = |run: &ScenarioRun| list_effective_groups(&run.scenario, &run.summary);
         let has_any_pass = self.runs.iter().any(has_passed_anything);
 
         self.known.unjudged_runs = 1;

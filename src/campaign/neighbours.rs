@@ -1,8 +1,9 @@
 //! Searches the neighbourhood of a saved failure: the same requests and faults, with other timing and other random draws.
 //!
-//! The search first adds pauses, to find out how much time the program needs now. Then it alternates between moving one fault to something
-//! that the program does, and drawing all timing at random. The order of the neighbours depends on no clock and no number of
-//! threads. Only for a system, whose runs are slow, real time decides by default how many of them are run.
+//! The faults of a system first go to [their steps](anchored). Then the search adds pauses, to find out how much
+//! time the program needs now, and alternates between moving one fault to something that the program does, and
+//! drawing all timing at random. The order of the neighbours depends on no clock and no number of threads. Only for
+//! a system whose file has no anchors, real time decides by default how many of them are run.
 
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
@@ -23,6 +24,7 @@ use crate::sim::InjectionPoint;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::test_mode::extend_in_tests;
 
+mod anchored;
 mod moves;
 mod pauses;
 mod trial;
@@ -42,6 +44,12 @@ const EVENTS_OF_RUST_NODES: u64 = 30_000_000;
 /// pauses and random timing.
 const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
 const MIN_RUNS_OF_SYSTEM: u64 = 20;
+
+/// The default limit for the runs in which faults go to steps.
+const MAX_ANCHORED_RUNS: u64 = 500;
+
+/// The default number of further neighbours if a file that may have anchors lacks one, or has no faults.
+const UNANCHORED_RUNS: u64 = 100;
 
 /// Number of places to which the faults of a system are moved before pauses are tried.
 const FIRST_MOVES: u64 = 8;
@@ -75,6 +83,8 @@ pub(crate) struct Search<'a> {
     pub(crate) tally: Tally,
     /// The types of a system's own requests that have succeeded in any run.
     pub(crate) served_types: IndexSet<String>,
+    /// Whether the limit on runs has left a step untried at which a fault may now belong.
+    pub(crate) has_untried_steps: bool,
     known_warnings: Vec<WarningKind>,
     max_runs: u64,
     deadline: Option<Instant>,
@@ -96,12 +106,19 @@ impl<'a> Search<'a> {
         jobs: usize,
         output: ProgressOutput,
     ) -> Search<'a> {
-        let time_limit = (max_runs.is_none() && best.scenario.system.is_some()).then_some(TIME_FOR_SYSTEM);
+        let anchors = anchored::list_anchors(&best.scenario);
+        let is_limit_open = max_runs.is_none();
+        let is_timed = is_limit_open && best.scenario.system.is_some() && anchors.is_none();
+        let time_limit = is_timed.then_some(TIME_FOR_SYSTEM);
         let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
         let known = IndexSet::from_iter([stable_hash(&best.scenario)]);
         let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
         let affordable = events / best.summary.counters.events.max(1);
-        let max_runs = max_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1));
+        let default_count = match anchors {
+            Some(_) => MAX_ANCHORED_RUNS,
+            None => affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1),
+        };
+        let max_runs = max_runs.unwrap_or(default_count);
         let mut search = Search {
             protocol,
             jobs,
@@ -110,6 +127,7 @@ impl<'a> Search<'a> {
             served_types: best.summary.programs.served_types.iter().cloned().collect(),
             best,
             run_count: 0,
+            has_untried_steps: false,
             tally: Tally::default(),
             max_runs,
             deadline,
@@ -118,7 +136,16 @@ impl<'a> Search<'a> {
             fault_times: IndexMap::default(),
             points: IndexMap::default(),
         };
-        search.try_neighbours();
+        let saved = search.best.clone();
+        if let Some(anchors) = anchors {
+            let has_aimed_all =
+                !anchors.is_empty() && max_runs > 0 && search.try_anchors(&saved.scenario, &anchors);
+            if is_limit_open {
+                search.max_runs =
+                    search.run_count + if has_aimed_all { MIN_RUNS_OF_SYSTEM } else { UNANCHORED_RUNS };
+            }
+        }
+        search.try_neighbours(saved);
         search.progress = None;
         search
     }
@@ -135,8 +162,10 @@ impl<'a> Search<'a> {
         self.best.finding == Finding::Fail || self.run_count >= self.max_runs || is_late
     }
 
-    fn try_neighbours(&mut self) {
-        let saved = self.best.clone();
+    fn try_neighbours(&mut self, saved: Trial) {
+        if self.is_over() {
+            return;
+        }
         // A system has booted before the scenario begins, so it rarely needs pauses. More often its fault has missed the step.
         if saved.scenario.system.is_some() && self.max_runs > FIRST_MOVES {
             let base = with_longer_waits(saved.scenario.clone(), saved.last_answer_at + EXTRA_TIME);
@@ -181,28 +210,33 @@ impl<'a> Search<'a> {
         let (protocol, mut fastest) = (self.protocol, None::<Trial>);
         let run = |(): &mut (), scenario| Some(Trial::run(protocol, scenario));
         run_in_order(scenarios.into_iter(), &mut vec![(); self.jobs], run, |trial| {
-            self.run_count += 1;
-            if let Some(progress) = &mut self.progress {
-                progress.show(self.run_count.min(self.max_runs), None);
-            }
-            // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
-            let mut outcome = RunOutcome::new(&trial.scenario, &trial.summary);
-            outcome.warnings.retain(|warning| {
-                warning.kind.topic == WarningTopic::Nodes && !self.known_warnings.contains(&warning.kind)
-            });
-            self.tally.add(&outcome);
-            self.served_types.extend(trial.summary.programs.served_types.iter().cloned());
-            if trial.finding > self.best.finding {
-                self.best = trial.clone();
-            } else if trial.finding == Finding::Pass {
-                drop_covered_warnings(&mut self.best.summary, &trial.summary);
-            }
+            self.count(&trial);
             if fastest.as_ref().is_none_or(|fastest| trial.pace > fastest.pace) {
                 fastest = Some(trial);
             }
             if self.is_over() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         fastest
+    }
+
+    /// Adds what a neighbour has shown.
+    fn count(&mut self, trial: &Trial) {
+        self.run_count += 1;
+        if let Some(progress) = &mut self.progress {
+            progress.show(self.run_count.min(self.max_runs), None);
+        }
+        // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
+        let mut outcome = RunOutcome::new(&trial.scenario, &trial.summary);
+        outcome.warnings.retain(|warning| {
+            warning.kind.topic == WarningTopic::Nodes && !self.known_warnings.contains(&warning.kind)
+        });
+        self.tally.add(&outcome);
+        self.served_types.extend(trial.summary.programs.served_types.iter().cloned());
+        if trial.finding > self.best.finding {
+            self.best = trial.clone();
+        } else if trial.finding == Finding::Pass {
+            drop_covered_warnings(&mut self.best.summary, &trial.summary);
+        }
     }
 
     /// Returns the neighbour with this number among those in which one fault or deviation has moved. They take turns, each going through

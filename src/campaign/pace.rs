@@ -3,16 +3,13 @@
 use std::ops::{Range, RangeInclusive};
 
 use rumormill_core::internal::describes_state;
+use rumormill_core::internal::script::UsualTask;
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::sim::{Observer, TraceEvent};
-
-mod client_work;
-
-pub(crate) use client_work::{ClientPause, ClientWork};
 
 /// The least unit of time. Systems that recover at once still have timeouts and retries.
 const MIN_UNIT: Span = Span::from_secs(1);
@@ -115,18 +112,11 @@ pub(crate) struct RequestLog {
     idle: Activity,
     busy: Activity,
     pub(crate) has_syncs: bool,
-    /// The senders and receivers of its messages.
-    pub(crate) links: IndexSet<(NodeId, NodeId)>,
-    /// `None` unless it was asked for.
-    pub(crate) client_work: Option<ClientWork>,
+    /// The usual steps of its requests and timers, if it has no faults.
+    pub(crate) tasks: Vec<UsualTask>,
 }
 
 impl RequestLog {
-    /// Returns a log that also watches the packets of client programs.
-    pub(crate) fn with_client_work() -> RequestLog {
-        RequestLog { client_work: Some(ClientWork::default()), ..RequestLog::default() }
-    }
-
     pub(crate) fn has_requests(&self) -> bool {
         !self.requests.is_empty()
     }
@@ -201,13 +191,10 @@ impl RequestLog {
 
 impl Observer for RequestLog {
     fn wants_logs(&self) -> bool {
-        self.client_work.is_some()
+        false
     }
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        if let Some(work) = &mut self.client_work {
-            work.see(now, event);
-        }
         // These are reported only on request, so they are no part of the cost.
         if matches!(event, TraceEvent::Log(..) | TraceEvent::Packet { .. }) {
             return;
@@ -230,7 +217,6 @@ impl Observer for RequestLog {
             {
                 self.requests.entry(operation).and_modify(|request| request.served = Some(now));
             }
-            TraceEvent::Deliver(envelope, _) => _ = self.links.insert((envelope.src, envelope.dst)),
             TraceEvent::Sync { .. } => self.has_syncs = true,
             _ => {}
         }

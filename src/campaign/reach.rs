@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use rumormill_core::internal::FaultGroup;
 use rumormill_core::internal::{BusiestFinder, FaultEffect, describes_state, fault_effects};
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +13,7 @@ use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::run::Summary;
 use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, FaultKind, Outage};
+use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -22,162 +23,11 @@ const MIN_LEAD: Span = Span::from_millis(500);
 /// Number of messages per node that must arrive meanwhile. Equal nodes that talk rarely lead for long by chance.
 const MIN_LEAD_MESSAGES: u64 = 8;
 
-/// The least duration of an outage that counts as long.
-const LONG_OUTAGE: Span = Span::from_secs(35);
-
-/// Faults that are alike for a system.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum FaultGroup {
-    Crash,
-    Kill,
-    Wipe,
-    Cut,
-    Pause,
-    BadLinks,
-    BadDisk,
-    WrongClock,
-    Stall,
-    Action,
-    Reset,
-    Split,
-    Stop,
-    OneClient,
-    ClockStep,
-    FullDisk,
-    Lookups,
-    NewAddress,
-    SilentDrop,
-    KillChild,
-    LongOutage,
-}
-
-/// The names of each group in `[[known]]`: the kinds of `--nemesis` that draw it, and its name in JSON.
-/// Reports use the first.
-const KEYS: [(FaultGroup, &[&str]); 21] = [
-    (FaultGroup::Crash, &["crash", "crash-all", "crash-in-sync", "crash-in-stall"]),
-    (FaultGroup::Kill, &["kill", "kill-all", "kill-in-sync", "kill-in-stall"]),
-    (FaultGroup::Wipe, &["wipe"]),
-    (FaultGroup::Cut, &["partition", "cut"]),
-    (FaultGroup::Pause, &["pause", "suspend", "pause-clients"]),
-    (FaultGroup::BadLinks, &["flaky", "slow", "bad-links"]),
-    (FaultGroup::BadDisk, &["disk", "slow-sync", "bad-disk"]),
-    (FaultGroup::WrongClock, &["skew", "wrong-clock"]),
-    (FaultGroup::Stall, &["stall"]),
-    (FaultGroup::Action, &["action"]),
-    (FaultGroup::Reset, &["reset"]),
-    (FaultGroup::Split, &["split"]),
-    (FaultGroup::Stop, &["stop"]),
-    (FaultGroup::OneClient, &["one-client"]),
-    (FaultGroup::ClockStep, &["clock-step"]),
-    (FaultGroup::FullDisk, &["full-disk"]),
-    (FaultGroup::Lookups, &["lookups"]),
-    (FaultGroup::NewAddress, &["new-address"]),
-    (FaultGroup::SilentDrop, &["silent-drop"]),
-    (FaultGroup::KillChild, &["kill-child"]),
-    (FaultGroup::LongOutage, &["long-outage"]),
-];
-
-impl FaultGroup {
-    /// Returns the group with this name in `[[known]]`.
-    pub(crate) fn from_key(key: &str) -> Option<FaultGroup> {
-        let key = key.replace('_', "-");
-        KEYS.iter().find(|(_, keys)| keys.contains(&key.as_str())).map(|(group, _)| *group)
-    }
-
-    pub(crate) fn key(self) -> &'static str {
-        KEYS.iter().find(|(group, _)| *group == self).expect("each group has a key").1[0]
-    }
-
-    /// Returns one key for each group.
-    pub(crate) fn list_keys() -> Vec<&'static str> {
-        KEYS.iter().map(|(_, keys)| keys[0]).collect()
-    }
-
-    /// Returns the groups of the faults that took effect in a run.
-    pub(crate) fn list_effective(scenario: &Scenario, summary: &Summary) -> BTreeSet<FaultGroup> {
-        let faults = summary.faults.iter().zip(fault_effects(summary, scenario));
-        let effective = faults.filter(|(_, effect)| *effect == FaultEffect::TookEffect);
-        effective.map(|(fault, _)| FaultGroup::with_length(fault)).collect()
-    }
-
-    /// Returns whether a fault is of this group. A long outage is also a cut, a kill or a pause.
-    pub(crate) fn includes(self, fault: &Fault) -> bool {
-        self == FaultGroup::of(&fault.fault) || self == FaultGroup::with_length(fault)
-    }
-
-    pub(crate) fn of(fault: &FaultKind) -> FaultGroup {
-        match fault {
-            FaultKind::Aimed(aimed) if aimed.fault == Outage::Kill => FaultGroup::Kill,
-            FaultKind::Crash(_) | FaultKind::Aimed(_) => FaultGroup::Crash,
-            FaultKind::Kill(_) | FaultKind::Join(_) => FaultGroup::Kill,
-            FaultKind::Wipe(_) => FaultGroup::Wipe,
-            FaultKind::Partition(_)
-            | FaultKind::Cut { .. }
-            | FaultKind::Hold { .. }
-            | FaultKind::CutClients(_) => FaultGroup::Cut,
-            FaultKind::Pause(_) | FaultKind::Suspend(_) | FaultKind::Busy(_) | FaultKind::PauseClients(_) => {
-                FaultGroup::Pause
-            }
-            FaultKind::Link(_) => FaultGroup::BadLinks,
-            FaultKind::Disk(_) => FaultGroup::BadDisk,
-            FaultKind::Skew(_) => FaultGroup::WrongClock,
-            FaultKind::Stall(_) => FaultGroup::Stall,
-            FaultKind::Action(_) => FaultGroup::Action,
-            FaultKind::Reset(_) => FaultGroup::Reset,
-            FaultKind::Split(_) => FaultGroup::Split,
-            FaultKind::Stop(_) => FaultGroup::Stop,
-            FaultKind::OneClient(_) => FaultGroup::OneClient,
-            FaultKind::ClockStep(_) => FaultGroup::ClockStep,
-            FaultKind::FullDisk(_) => FaultGroup::FullDisk,
-            FaultKind::Lookups(_) => FaultGroup::Lookups,
-            FaultKind::NewAddress(_) => FaultGroup::NewAddress,
-            FaultKind::SilentDrop(_) => FaultGroup::SilentDrop,
-            FaultKind::KillChild(_) => FaultGroup::KillChild,
-        }
-    }
-
-    /// Like [`of`](FaultGroup::of), but tells long outages from short ones.
-    pub(crate) fn with_length(fault: &Fault) -> FaultGroup {
-        match FaultGroup::of(&fault.fault) {
-            FaultGroup::Cut | FaultGroup::Kill | FaultGroup::Pause if fault.lasts >= Some(LONG_OUTAGE) => {
-                FaultGroup::LongOutage
-            }
-            group => group,
-        }
-    }
-
-    /// Returns the words for one such fault, and for several.
-    pub(crate) fn names(self) -> [&'static str; 2] {
-        match self {
-            FaultGroup::Crash => ["crash", "crashes"],
-            FaultGroup::Kill => ["kill", "kills"],
-            FaultGroup::Wipe => ["lost disk", "lost disks"],
-            FaultGroup::Cut => ["cut", "cuts"],
-            FaultGroup::Pause => ["pause", "pauses"],
-            FaultGroup::BadLinks => ["link fault", "link faults"],
-            FaultGroup::BadDisk => ["disk fault", "disk faults"],
-            FaultGroup::WrongClock => ["wrong clock", "wrong clocks"],
-            FaultGroup::Stall => ["thread stall", "thread stalls"],
-            FaultGroup::Action => ["action", "actions"],
-            FaultGroup::Reset => ["reset", "resets"],
-            FaultGroup::Split => ["TCP split", "TCP splits"],
-            FaultGroup::Stop => ["stop", "stops"],
-            FaultGroup::OneClient => ["fault of one client", "faults of one client"],
-            FaultGroup::ClockStep => ["clock step", "clock steps"],
-            FaultGroup::FullDisk => ["full disk", "full disks"],
-            FaultGroup::Lookups => ["DNS fault", "DNS faults"],
-            FaultGroup::NewAddress => ["new address", "new addresses"],
-            FaultGroup::SilentDrop => ["silent drop", "silent drops"],
-            FaultGroup::KillChild => ["killed child", "killed children"],
-            FaultGroup::LongOutage => ["long outage", "long outages"],
-        }
-    }
-
-    /// Returns whether faults of these groups can do what one of this group does. A crash is a kill that may also lose writes.
-    pub(crate) fn is_covered_by(self, groups: &BTreeSet<FaultGroup>) -> bool {
-        groups.contains(&self) || (self == FaultGroup::Kill && groups.contains(&FaultGroup::Crash))
-    }
+/// Returns the groups of the faults that took effect in a run.
+pub(crate) fn list_effective_groups(scenario: &Scenario, summary: &Summary) -> BTreeSet<FaultGroup> {
+    let faults = summary.faults.iter().zip(fault_effects(summary, scenario));
+    let effective = faults.filter(|(_, effect)| *effect == FaultEffect::TookEffect);
+    effective.map(|(fault, _)| FaultGroup::with_length(fault)).collect()
 }
 
 /// Sums over runs.

@@ -55,6 +55,8 @@ pub(crate) struct Neighbours {
     pub(crate) run_count: u64,
     /// The number of runs that were planned, if there was no time for all.
     pub(crate) unreached_count: Option<u64>,
+    /// Whether the limit on runs has left a step untried at which a fault may now belong.
+    pub(crate) has_untried_steps: bool,
     pub(crate) tally: Tally,
     /// A type of request that the failure needs, and that the system no longer serves. `None` if a run has failed.
     pub(crate) unserved_type: Option<String>,
@@ -118,7 +120,7 @@ impl Retester {
             (search, None, find_unserved_type(protocol, &saved, saved_types.as_deref(), served))
         })?;
         let unreached_count = search.find_unreached_count();
-        let Search { best, as_saved, run_count, tally, .. } = search;
+        let Search { best, as_saved, run_count, has_untried_steps, tally, .. } = search;
 
         let Trial { scenario, summary, finding, .. } = best;
         let mut file = None;
@@ -140,6 +142,7 @@ impl Retester {
                 as_saved,
                 run_count,
                 unreached_count,
+                has_untried_steps,
                 tally,
                 unserved_type,
                 file,

@@ -3,8 +3,10 @@
 //! A setting is `None` while it is open. It takes the first value of these: the option, the file, the calibration of a hunt, the default.
 //! Only this module knows that order.
 
+use rumormill_core::internal::DiskModel;
 use serde_json::Value;
 
+use super::plan::kinds::is_strategy;
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::deployment::DEFAULT_SETTLE;
@@ -62,6 +64,10 @@ pub(crate) struct Settings {
     pub(crate) faults: FaultSettings,
     /// The keys of the scenario that the user replaces afterwards, with `--set`.
     pub(crate) replaced_keys: Vec<String>,
+    /// The model of the disk, if an option or the system file has chosen it.
+    pub(crate) disk: Option<DiskModel>,
+    /// Whether time passes after each change of a file. Only a system file can have that.
+    pub(crate) separates_changes: bool,
 }
 
 /// A protocol in Rust with its settings. A program replaces the default protocol of its workload.
@@ -115,6 +121,8 @@ pub(crate) struct FaultSettings {
     pub(crate) kinds: Vec<NemesisKind>,
     /// Whether the user has added all kinds that apply.
     pub(crate) has_all: bool,
+    /// The kinds that are not drawn, whatever else names them.
+    pub(crate) excluded: Vec<NemesisKind>,
     pub(crate) interval: Option<Span>,
     pub(crate) delay: Option<Span>,
 }
@@ -168,10 +176,12 @@ impl Settings {
         let faults = &mut self.faults;
         faults.interval = faults.interval.or_else(|| document.get("nemesis.interval")?.ok());
         faults.delay = faults.delay.or_else(|| document.get("nemesis.delay")?.ok());
-        if let Some(nemesis) = &scenario.nemesis
-            && faults.kinds.is_empty()
-        {
-            faults.kinds.clone_from(&nemesis.kinds);
+        if let Some(nemesis) = &scenario.nemesis {
+            if faults.kinds.is_empty() {
+                faults.kinds.clone_from(&nemesis.kinds);
+            } else if !faults.excluded.is_empty() && faults.kinds.iter().all(is_strategy) {
+                faults.kinds.extend(nemesis.kinds.iter().filter(|kind| !is_strategy(kind)));
+            }
         }
 
         // These describe the file's own run, and say nothing about runs with other faults.

@@ -18,12 +18,21 @@ pub(crate) enum StepFault {
     Crash,
     Reset,
     Delay,
+    Duplicate,
+    ClientPause,
+    FullDisk,
+    ClockStep,
 }
 
 impl StepFault {
+    pub(crate) const ALL: [StepFault; 11] = {
+        use StepFault::*;
+        [Pause, Cut, Stop, Kill, Crash, Reset, Delay, Duplicate, ClientPause, FullDisk, ClockStep]
+    };
+
     /// Returns whether it hits the message that leads to a step, and not the node after it.
     pub(crate) fn hits_message(self) -> bool {
-        matches!(self, StepFault::Reset | StepFault::Delay)
+        matches!(self, StepFault::Reset | StepFault::Delay | StepFault::Duplicate)
     }
 
     pub(crate) fn is_outage(self) -> bool {
@@ -39,6 +48,10 @@ impl StepFault {
             StepFault::Crash => "crashes",
             StepFault::Reset => "resets",
             StepFault::Delay => "delays",
+            StepFault::Duplicate => "duplicates",
+            StepFault::ClientPause => "client pauses",
+            StepFault::FullDisk => "full disks",
+            StepFault::ClockStep => "clock steps",
         }
     }
 }
@@ -46,7 +59,7 @@ impl StepFault {
 /// For each fault, the steps to which it applies, each with whether it has taken effect there.
 pub(crate) type TaskCoverage = BTreeMap<StepFault, BTreeMap<String, bool>>;
 
-/// The coverage of each task: a type of request, the restart of a role, or an action.
+/// The coverage of each task: a type of request, a timer, the restart of a role, or an action.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StepCoverage(pub(crate) BTreeMap<String, TaskCoverage>);
 
@@ -60,6 +73,11 @@ impl StepCoverage {
             .or_default()
             .entry(step.to_owned())
             .or_default()
+    }
+
+    /// Returns whether some fault has not been tried at some step.
+    pub(crate) fn has_untried(&self) -> bool {
+        self.0.values().flat_map(BTreeMap::values).flat_map(BTreeMap::values).any(|is_tried| !is_tried)
     }
 
     pub(crate) fn add(&mut self, other: &StepCoverage) {

@@ -2,7 +2,8 @@
 
 use std::io::Write as _;
 
-use crate::campaign::plan::kinds::to_class;
+use rumormill_core::internal::KindRow;
+
 use crate::registry::ProtocolEntry;
 use crate::sim::fault::NemesisKind;
 use crate::workload::FaultClass;
@@ -15,7 +16,7 @@ pub(super) fn format_faults(faults: &[FaultClass]) -> String {
 
 /// Prints a note to stderr if the nemesis injects faults that the protocol need not survive, or combines wipes with other faults.
 pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &[NemesisKind]) {
-    let kinds: Vec<FaultClass> = nemesis.iter().copied().filter_map(to_class).collect();
+    let kinds: Vec<FaultClass> = nemesis.iter().filter_map(|kind| KindRow::of(*kind).class).collect();
     let has_mixed_wipes = kinds.len() > 1 && kinds.contains(&FaultClass::Wipe);
     let note = unsupported_faults_note(registry_entry.workload, registry_entry.survives, &kinds);
     if let Some(note) = note.or_else(|| has_mixed_wipes.then(|| NOTE_WIPES_WITH_OTHER_FAULTS.to_owned())) {

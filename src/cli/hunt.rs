@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::builder::Resettable;
-use rumormill_core::internal::{DiskModel, IS_OPTIMISED};
+use rumormill_core::internal::IS_OPTIMISED;
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::NOT_DETERMINISTIC;
@@ -24,6 +24,7 @@ use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save::EarlyFolder;
 use crate::campaign::hunt::{EndedHunt, Hunt, with_grace};
 use crate::campaign::hunt_result::{HuntResult, Obstacle};
+use crate::campaign::plan::deal::SEEDS_PER_SHARD;
 use crate::campaign::plan::kinds;
 use crate::campaign::progress::{StatusLine, now};
 use crate::campaign::runner::{Batch, Deadlines, is_endless, seeds_from};
@@ -36,12 +37,11 @@ use crate::report::short::{
     describe_cost, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_subject,
     format_hunt,
 };
-use crate::report::terminal::{Row, Terminal, join_facts};
+use crate::report::terminal::{Row, Terminal};
 use crate::run::QuietPanics;
 use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;
 use crate::test_mode::extend_in_tests;
-use crate::workload::Verdict;
 
 /// Real time of a hunt that has no seeds.
 const DEFAULT_DURATION: Duration = Duration::from_secs(300);
@@ -54,9 +54,6 @@ const FIRST_RESULTS_PER_HUNT: u64 = 5;
 
 /// The end of the error after a signal.
 const ALL_KEPT: &str = "; all failures were kept";
-
-/// Distance between the first seeds of two shards that have no last one.
-const SEEDS_PER_SHARD: u64 = 1_000_000_000;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -110,7 +107,7 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
     match arg.get_id().as_str() {
         "for" => arg.default_value_if("seed", RANDOM_SEED, "5m").help("How long to search, in real time (default: 5m, unless seeds are given)"),
         "seed" => arg.help("Run a single seed; with --for or --shard, begin there (default: 0). With `random`, each hunt begins at a new seed").help_heading(SEEDS).conflicts_with("seeds"),
-        "nemesis" => arg.help("Kinds of faults to use, such as partition,kill, or all. By default the hunt uses those that every correct program must survive"),
+        "nemesis" => arg.help("Kinds of faults to use, such as partition,kill, or all. A minus leaves one out: all,-clock-step. By default the hunt uses those that every correct program must survive"),
         "nemesis_interval" => arg.help("Typical length of a fault. Unless the file sets it, the hunt measures how long a failover takes, and uses about three times that"),
         "nemesis_delay" => arg.requires(Resettable::Reset).help("Time before the first fault (default: half of --nemesis-interval)"),
         "time_limit" => arg.help("How long clients send requests in each run (default: 5 to 20 times --nemesis-interval, short runs first)"),
@@ -160,7 +157,7 @@ fn run_hunt(
     if settings.faults.has_all && !settings.nodes.has_disks() {
         super::fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(&settings));
     }
-    let untried = args.describe_untried(&settings);
+    settings.disk = args.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
     suite.name.clone_from(&loaded.scenario.name);
 
     let subject = loaded.subject();
@@ -172,6 +169,7 @@ fn run_hunt(
     }
     let mut empty = HuntResult::new(describe_subject(&loaded.scenario));
     empty.system = subject.to_hash();
+    empty.not_tried = kinds::list_untried(&settings);
     empty.shards.extend(args.shard.map(|shard| [shard.number(), shard.count()]));
 
     let _quiet = QuietPanics::begin();
@@ -238,8 +236,10 @@ fn run_hunt(
     if is_maelstrom_node {
         commands.extend(describe_faults_beyond_maelstrom(&result).map(|text| Row::text("Maelstrom", &text)));
     }
-    if result.verdict() == Verdict::Pass && !untried.is_empty() {
-        commands.push(Row::text("not tried", &untried));
+    if stop.duration.is_some()
+        && let Some(text) = estimate_time_for_steps(&result, now() - started_at)
+    {
+        commands.push(Row::text("all steps", &text));
     }
     if result.settings.is_none() && result.complete && !result.failures.is_empty() && !stop.fail_fast {
         commands
@@ -320,6 +320,13 @@ fn log_failures(protocols: &Protocols, result: &HuntResult, logs: &LogSettings) 
     }
 }
 
+/// Says how long a hunt at this pace needs to try every step, if one that has taken `elapsed` passes without that.
+fn estimate_time_for_steps(result: &HuntResult, elapsed: Duration) -> Option<String> {
+    let factor = result.count_runs_for_steps()? as f64 / result.tally.runs.max(1) as f64;
+    let minutes = (elapsed.as_secs_f64() * factor / 60.0).ceil();
+    Some(format!("at this pace, they need about --for {minutes}m, which shards can share"))
+}
+
 /// Returns whether a `--set` needs the nemesis that the hunt adds. All others change a scenario file when it is read.
 fn is_change_of_nemesis(change: &str) -> bool {
     change.starts_with("nemesis")
@@ -338,28 +345,6 @@ impl Args {
             );
         }
         self.scenario.to_settings(protocols, &self.program, &self.overrides, file.as_ref())
-    }
-
-    /// Says which faults the hunt leaves out, and how to add them.
-    fn describe_untried(&self, settings: &Settings) -> String {
-        let mut facts = Vec::new();
-        let names = Vec::from_iter(
-            kinds::list_untried(settings)
-                .into_iter()
-                .map(|kind| serde_json::json!(kind).to_string().replace('"', "")),
-        );
-        if !names.is_empty() {
-            facts.push(format!("{} (--nemesis all)", names.join(", ")));
-        }
-        let model = self.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
-        if settings.nodes.has_disks() && model != Some(DiskModel::Strict) {
-            facts.push("the strict disk (--disk=strict)".to_owned());
-        }
-        let has_fixed_load = settings.load.time_limit.is_some() || !settings.replaced_keys.is_empty();
-        if has_fixed_load && settings.nodes.has_client_programs() {
-            facts.push("a fault at every step (leave out --time-limit and --set)".to_owned());
-        }
-        join_facts(facts)
     }
 
     fn list_seeds(&self) -> Result<Range<u64>, Failure> {

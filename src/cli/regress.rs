@@ -479,6 +479,9 @@ fn explain_untested(retest: &Retest) -> Option<String> {
         return Some(format!("none of its {requests} succeeds now, even without faults"));
     }
     let reason = match neighbours.finding {
+        Finding::Pass if neighbours.has_untried_steps => {
+            "its faults have not been tried at all steps of their requests; raise --neighbours, or shrink it"
+        }
         Finding::Pass | Finding::Fail => return None,
         Finding::NoVerdict if retest.summary.verdict == Verdict::Unknown => return None,
         Finding::NoVerdict => "wipes destroyed every copy of a value",

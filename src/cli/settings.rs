@@ -9,6 +9,7 @@ use super::program::ExternalProgramArgs;
 use super::{Failure, print_note, topology};
 use crate::base::time::Span;
 use crate::campaign::plan::kinds::check_long_outage;
+use crate::campaign::plan::kinds::is_strategy;
 use crate::campaign::plan::kinds::with_strategy;
 use crate::campaign::settings::{
     COMMAND_LINE, FaultSettings, LatencyShape, LoadSettings, NetworkSettings, NodeKind, ProtocolChoice,
@@ -18,6 +19,7 @@ use crate::deployment::ALL_KINDS;
 use crate::deployment::{Deployment, REQUESTS};
 use crate::registry::{Protocols, command};
 use crate::scenario::document::Document;
+use crate::sim::fault::NemesisKind;
 use crate::sim::network::Profile;
 use crate::sweep::short_form::ShortForm;
 use crate::workload::load::ClientAssignment;
@@ -73,6 +75,8 @@ impl ScenarioArgs {
         }
 
         let mut settings = Settings {
+            disk: None,
+            separates_changes: false,
             nodes,
             scenario_file: None,
             workload: workload.to_owned(),
@@ -209,7 +213,6 @@ impl ClientArgs {
 
 impl FaultArgs {
     fn to_settings(&self) -> Result<FaultSettings, Failure> {
-        // The names are read like those of a scenario, so a misspelt one gets the same advice.
         let mut names = Vec::from_iter(self.nemesis.iter().flat_map(|list| list.split_whitespace()));
         if names.is_empty() && !self.nemesis.is_empty() {
             return Err(Failure::bad_scenario(
@@ -218,19 +221,33 @@ impl FaultArgs {
         }
         let has_all = names.contains(&ALL_KINDS);
         names.retain(|name| *name != ALL_KINDS);
-        let json = json!({ "nemesis": { "kinds": names } }).to_string();
-        let mut document = Document::parse(COMMAND_LINE, &json).map_err(Failure::usage)?;
-        document.set_option_origins(&[("nemesis", "--nemesis")]);
-        let kinds = document.get("nemesis.kinds").expect("the document has this key");
-        let kinds = kinds.map_err(Failure::bad_scenario)?;
+        let excluded = parse_kinds(&Vec::from_iter(names.iter().filter_map(|name| name.strip_prefix('-'))))?;
+        if excluded.iter().any(is_strategy) {
+            return Err(Failure::usage(
+                "--nemesis: swarm and reactive cannot be excluded; name the one that you want",
+            ));
+        }
+        names.retain(|name| !name.starts_with('-'));
+        let kinds = parse_kinds(&names)?;
 
+        // Exclusions alone take kinds from the defaults.
+        let is_open = has_all || (kinds.is_empty() && !excluded.is_empty());
         Ok(FaultSettings {
-            kinds: if has_all { with_strategy(kinds) } else { kinds },
+            kinds: if is_open { with_strategy(kinds) } else { kinds },
+            excluded,
             has_all,
             interval: self.nemesis_interval.map(to_span),
             delay: self.nemesis_delay.map(to_span),
         })
     }
+}
+
+/// Reads the names like those of a scenario, so that a misspelt one gets the same advice.
+fn parse_kinds(names: &[&str]) -> Result<Vec<NemesisKind>, Failure> {
+    let json = json!({ "nemesis": { "kinds": names } }).to_string();
+    let mut document = Document::parse(COMMAND_LINE, &json).map_err(Failure::usage)?;
+    document.set_option_origins(&[("nemesis", "--nemesis")]);
+    document.get("nemesis.kinds").expect("the document has this key").map_err(Failure::bad_scenario)
 }
 
 /// Parses `--concurrency`: a number of clients, or a multiple of the number of nodes such as "4n".

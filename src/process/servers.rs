@@ -270,7 +270,7 @@ impl Servers {
             return None;
         }
         if let Event::Packet(receiver, packet, departure) = &event {
-            self.clients.note_arrival(&mut self.site, *departure, *receiver, packet, ctx);
+            self.clients.note_arrival(&mut self.site, *departure, *receiver, packet);
         }
         match (event, client) {
             (Event::Packet(SPARE_HOST, packet, _), None) => self.checks.step_check_host(

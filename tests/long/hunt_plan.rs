@@ -48,6 +48,19 @@ fn assert_a_seed_says(
     seed
 }
 
+/// Returns an early seed that has this strategy, and the JSON of its hunt.
+#[track_caller]
+pub(crate) fn hunt_with(
+    workspace: &Workspace,
+    strategy: &str,
+    likely_seed: u64,
+    options: &str,
+) -> (u64, Value) {
+    let hunt_seed = |seed| hunt(workspace, &format!("{options} --seed {seed} --json"));
+    let (seed, output) = find_seed(likely_seed, &[&format!("\"{strategy}\": 1\n")], hunt_seed);
+    (seed, output.json())
+}
+
 #[test]
 fn a_correct_service_passes_with_all_steps_tried() {
     let Some(workspace) = planted("service") else { return };
@@ -96,13 +109,15 @@ fn a_failure_at_a_step_is_saved_as_plain_faults_and_requests() {
 fn a_saved_run_of_steps_or_failovers_has_the_same_history() {
     // The history has all times. The check fails with its checksum, except in the short run of the calibration.
     let check = "checks.sum = 'test $(wc -l <$RUMORMILL_HISTORY) -lt 42 || { cksum; exit 1; }'";
-    for (name, seed) in [("service", 0), ("service", 5), ("raft", 0), ("raft", 1)] {
+    for (name, strategy, seed) in
+        [("service", "steps", 0), ("service", "restarts", 5), ("raft", "failovers", 1)]
+    {
         let Some(workspace) = planted(name) else { return };
         workspace.write("rumormill.toml", workspace.read(&format!("{name}.toml")) + check);
-        let result =
-            hunt(&workspace, &format!("--seed {seed} --nemesis-interval 1 --budget 0s --json")).json();
+        let (_, result) = hunt_with(&workspace, strategy, seed, "--nemesis-interval 1 --budget 0s");
         let failure = &result["failures"][0];
         assert_ne!(failure["faults"], json!([]));
+        assert_eq!(failure["strategy"], strategy);
         assert_says(
             &workspace.shell(failure["rerun"].as_str().unwrap()),
             1,
@@ -114,16 +129,23 @@ fn a_saved_run_of_steps_or_failovers_has_the_same_history() {
 #[test]
 fn the_steps_of_shards_add_up() {
     let Some(workspace) = planted("service") else { return };
-    for seed in [0, 8] {
+    for seed in [0, 100] {
         let output = hunt(&workspace, &format!("{SERVICE} --seed {seed} --nemesis kill --out part-{seed}"));
-        assert_says(&output, 0, &[" of 7 steps with kills"]);
+        assert_says(&output, 0, &[" of 8 steps with kills", "all steps of requests and timers need about"]);
     }
     assert_says(
-        &workspace.shell("$RUMORMILL merge part-0 part-8 --out all"),
+        &workspace.shell("$RUMORMILL merge part-0 part-100 --out all --junit all.xml"),
         0,
-        &["add: all 7 steps with kills"],
+        &["add: all 8 steps with kills", "not tried", "full-disk"],
     );
+    assert!(workspace.read("all.xml").contains("full-disk"));
     let stored: Value = serde_json::from_str(&workspace.read("all/hunt.json")).unwrap();
+    assert!(
+        stored["not_tried"]
+            .as_array()
+            .unwrap()
+            .contains(&json!({"what": "full-disk", "why": "--nemesis all"}))
+    );
     assert_eq!(stored["reached"]["steps"]["add"]["kill"]["db ends a sync #1"], true);
 }
 
@@ -145,18 +167,15 @@ fn a_fault_without_effect_does_not_count_for_its_step() {
 fn restarts_and_actions_are_interrupted_at_their_steps() {
     let check = "test -e half && echo torn";
     let work = "sync; : >half; sync; rm half; sync";
-    for (server, action) in [(format!("{check}; {work}"), ":"), (check.to_owned(), work)] {
+    for (server, action, kinds) in
+        [(format!("{check}; {work}"), ":", "kill"), (check.to_owned(), work, "kill,action")]
+    {
         let Some(workspace) = system(&server, &format!("logs.never = ['torn']\nactions.tidy = '{action}'"))
         else {
             return;
         };
-        assert_a_seed_says(
-            &workspace,
-            7,
-            "--nemesis kill,action --budget 0s",
-            1,
-            &["torn", "action tidy: ", "restart of db: "],
-        );
+        let (_, result) = hunt_with(&workspace, "restarts", 4, &format!("--nemesis {kinds} --budget 0s"));
+        assert!(result["failures"][0]["message"].as_str().unwrap().contains("torn"), "{result}");
     }
 }
 
@@ -167,8 +186,8 @@ fn an_interrupted_action_runs_again_on_the_same_node_and_a_restart_follows() {
     else {
         return;
     };
-    let failure =
-        &hunt(&workspace, "--seed 2 --nemesis kill,action --budget 0s --json").json()["failures"][0];
+    let (_, result) = hunt_with(&workspace, "resumed actions", 1, "--nemesis kill,action --budget 0s");
+    let failure = &result["failures"][0];
     assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 1, &["stale"]);
 }
 
@@ -207,8 +226,8 @@ fn a_client_that_works_under_a_lease_is_paused_until_that_has_expired() {
 #[test]
 fn the_first_runs_have_few_restarts() {
     let Some(workspace) = system("sync", "") else { return };
-    let faults = &hunt(&workspace, "--seeds 0..5 --nemesis kill --json").json()["reached"]["faults"];
-    assert!((5..=20).contains(&faults["kill"].as_u64().unwrap()), "{faults}");
+    let (_, result) = hunt_with(&workspace, "swarm", 0, "--nemesis kill");
+    assert!((1..=5).contains(&result["reached"]["faults"]["kill"].as_u64().unwrap()), "{result}");
 }
 
 #[test]
@@ -275,6 +294,41 @@ fn merge_lists_a_failure_once_if_one_shard_needs_fewer_faults_for_it() {
         let merged = workspace.shell(&format!("$RUMORMILL merge {arguments}"));
         assert!(merged.contains("1 failure in") && !merged.contains("pauses"), "{merged:?}");
     }
+}
+
+#[test]
+fn a_strategy_that_the_scope_or_an_option_rules_out_is_left_out_with_its_reason() {
+    let Some(workspace) = planted("raft") else { return };
+    let scope = "faults = { kinds = ['partition'], links = [['clients', 'kv']] }";
+    workspace.write("rumormill.toml", workspace.read("raft.toml") + scope);
+    let result = hunt(&workspace, "--seed 1 --rate 12 --json").json();
+    assert_eq!(result["verdict"], "pass");
+    assert_eq!(result["inapplicable"]["failovers"], "no fault of the hunt may take a replica away");
+    assert!(
+        result["not_tried"]
+            .as_array()
+            .unwrap()
+            .contains(&json!({"what": "stress", "why": "the rate is given"}))
+    );
+}
+
+#[test]
+fn a_kind_can_be_excluded_unless_none_is_left() {
+    let workspace = Workspace::new();
+    let options = "-w broadcast --node-count 3 --time-limit 5 --seeds 0..20";
+    let result = hunt(&workspace, &format!("{options} --nemesis all,-crash,-skew --json")).json();
+    let faults = result["reached"]["faults"].as_object().unwrap();
+    assert!(
+        faults.contains_key("kill") && !faults.contains_key("crash") && !faults.contains_key("wrong_clock")
+    );
+    assert!(result["not_tried"].as_array().unwrap().contains(&json!({"what": "crash", "why": "excluded"})));
+
+    assert_says(
+        &hunt(&workspace, &format!("{options} --nemesis crash,-crash")),
+        64,
+        &["exclude fewer kinds"],
+    );
+    assert!(hunt(&workspace, &format!("{options} --nemesis all,-crahs")).stderr.contains("mean `crash`"));
 }
 
 #[test]

@@ -74,6 +74,7 @@ mod spins;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod stalls;
 mod stepped;
+mod steps;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod stops;
 #[path = "../it/support.rs"]

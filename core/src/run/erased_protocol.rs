@@ -75,7 +75,7 @@ pub trait Protocol: Sync {
         self.run(scenario, reseed, Some(&mut LogObserver::new(&**log, observer)))
     }
 
-    /// Like [`run`](Protocol::run), with the additions of a search. They apply only to programs.
+    /// Like [`run`](Protocol::run), with the additions of a search.
     #[doc(hidden)]
     fn run_steered(&self, scenario: &Scenario, _steering: &Steering, observer: &mut dyn Observer) -> Summary {
         self.run(scenario, None, Some(observer))
@@ -102,8 +102,13 @@ pub trait Protocol: Sync {
     /// Like [`run_for`](Protocol::run_for) with the figures that the scenario has bounds for, and with an
     /// observer. That may miss the events of a failed check of recovery.
     #[doc(hidden)]
-    fn run_for_verdict(&self, scenario: &Scenario, observer: &mut dyn Observer) -> Summary {
-        self.run(scenario, None, Some(observer))
+    fn run_steered_for_verdict(
+        &self,
+        scenario: &Scenario,
+        steering: &Steering,
+        observer: &mut dyn Observer,
+    ) -> Summary {
+        self.run_steered(scenario, steering, observer)
     }
 
     /// Prepares the scenario for reruns with different deviations.

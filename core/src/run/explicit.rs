@@ -63,7 +63,7 @@ impl ExplicitRecorder {
             resolved,
             reacts: scenario.reacts(),
             draws_rare_paths: scenario.protocol.draws_rare_paths(),
-            record: RunRecord::new(scenario),
+            record: RunRecord::default(),
             schedule,
             sent: Vec::new(),
         }

@@ -10,6 +10,7 @@ use crate::sim::Observer;
 use crate::watch::lost_values::LostValueTraces;
 
 pub(crate) mod abandonment;
+pub(crate) mod anchors;
 mod assertions;
 pub mod cluster;
 pub(crate) mod determinism;

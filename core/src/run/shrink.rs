@@ -18,7 +18,7 @@ use crate::base::topology::Topology;
 use crate::scenario::Scenario;
 use crate::sim::network::NetworkConfig;
 
-mod activity;
+mod aims;
 mod clues;
 mod controls;
 mod cuts;
@@ -34,7 +34,7 @@ pub(super) mod record;
 pub(crate) mod search;
 mod sites;
 mod solvable;
-mod times;
+pub(super) mod times;
 mod trials;
 
 pub use reason::Reason;
@@ -124,11 +124,12 @@ impl Shrinker {
         Shrinker::with_clues(failing, Clues::default(), roles)
     }
 
-    fn with_clues(failing: Scenario, clues: Clues, roles: Option<RoleLayout>) -> Shrinker {
+    fn with_clues(mut failing: Scenario, clues: Clues, roles: Option<RoleLayout>) -> Shrinker {
         assert!(
             failing.operations.is_some() && failing.nemesis.is_none(),
             "a scenario can only be shrunk with its operations and faults written out"
         );
+        aims::remove_anchors(&mut failing);
         let mut shrinker = Shrinker {
             smallest: failing,
             clues,
@@ -172,7 +173,8 @@ impl Shrinker {
 
     /// Accepts the candidate, whose run has given these clues.
     fn accept_with(&mut self, clues: Clues) {
-        self.smallest = self.candidate.take().expect("there is a candidate");
+        let candidate = self.candidate.take().expect("there is a candidate");
+        self.smallest = aims::as_played(&candidate, &clues);
         self.clues = clues;
         self.decided_count += 1;
         self.has_progressed = true;
@@ -248,7 +250,8 @@ impl Shrinker {
         if candidate.is_none() {
             self.skip();
         }
-        self.candidate = candidate;
+        self.candidate =
+            candidate.map(|candidate| aims::with_anchors(candidate, &self.smallest, &self.clues));
     }
 
     /// Advances through the plan, and then through the settings. Then starts another round if this one made progress.

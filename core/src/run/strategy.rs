@@ -36,6 +36,8 @@ use proptest::prelude::RngExt as _;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
+use crate::base::rng::Key;
+use crate::base::time::Time;
 use crate::node::Node;
 use crate::run::cluster::or_panic;
 use crate::run::determinism::check_scenario;
@@ -43,12 +45,23 @@ use crate::run::explicit::explicit_schedule;
 use crate::run::panics::QuietThread;
 use crate::run::shrink::Shrinker;
 use crate::run::shrink::search::shrink_in_test;
+use crate::run::shrink::times::storm_end;
 use crate::run::test_failure::{ScenarioFile, VIEW, describe_failure, explain, is_failure, type_in_code};
 use crate::run::variation::rare_path_uses;
 use crate::run::{Protocol, Summary, of, read};
 use crate::scenario::Scenario;
+use crate::scenario::system::to_driver;
 use crate::scenario::variation::with_random_rare_paths;
+use crate::sim::MultiObserver;
+use crate::sim::reactive::steering::Steering;
+use crate::sim::script::chains::Chains;
+use crate::sim::script::effect::Absence;
+use crate::sim::script::scale;
+use crate::sim::step::Clients;
 use crate::workload::Workload;
+
+/// If the nemesis reacts, one in this many storms has chains of faults at steps.
+const CHAINED_SHARE: u64 = 3;
 
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
@@ -163,12 +176,36 @@ impl Strategy for Storms {
         let Storms { template, checks_determinism, is_first_storm } = self;
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
+        let scenario = with_chained_faults(template.protocol, &scenario).unwrap_or(scenario);
         let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
         if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
             or_panic(check_scenario(original.protocol, &original.scenario));
         }
         Ok(StormTree { original, checks_determinism: *checks_determinism, search: StormSearch::NotStarted })
     }
+}
+
+/// Returns the scenario with chains of faults at steps in place of its nemesis, for some seeds of one that reacts.
+fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Scenario> {
+    let nemesis =
+        scenario.nemesis.as_ref().filter(|nemesis| nemesis.is_reactive() && nemesis.max_faults.is_none())?;
+    let absences = Vec::from_iter(nemesis.kinds_to_mix().into_iter().flat_map(Absence::list_of).copied());
+    if absences.is_empty() || Key::new(scenario.seed, "chained").stream().below(CHAINED_SHARE) > 0 {
+        return None;
+    }
+
+    let load_start = Time::ZERO + scenario.warmup;
+    let end = load_start + scale(storm_end(scenario)?.since(load_start), 0.75);
+    let period = (load_start + nemesis.delay).min(end)..end;
+    let replicas = scenario.members().iter().collect();
+    let scripts = Chains { absences, unit: nemesis.interval, period, replicas, max_outages: u32::MAX }
+        .draw(scenario.seed);
+
+    let calm = Scenario { nemesis: None, ..scenario.clone() };
+    let driver = to_driver(&calm, scripts, Clients::Simulated, None).into_shared();
+    let steering = Steering { driver: Some(driver), ..Steering::default() };
+    let summary = protocol.run_steered_for_verdict(&calm, &steering, &mut MultiObserver(Vec::new()));
+    Some(Scenario { faults: summary.faults, ..calm })
 }
 
 /// A storm, and the search for a smaller one after it has failed.

@@ -16,6 +16,7 @@ use crate::base::thread_pool::lock;
 use crate::scenario::Scenario;
 use crate::sim::deviations::Deviation;
 use crate::sim::handler_status::HandlerStatus;
+use crate::sim::script::driver::{SharedDriver, lock_driver};
 
 mod aborts;
 mod input;
@@ -45,6 +46,17 @@ struct Recipe {
     protocol: &'static dyn Protocol,
     scenario: Scenario,
     reseed: Option<Reseed>,
+    driver: Option<SharedDriver>,
+}
+
+impl Recipe {
+    /// Returns the recipe with the faults that scripts have fired so far. No driver is locked while a handler runs.
+    fn with_fired_faults(mut self) -> Recipe {
+        if let Some(driver) = self.driver.take() {
+            self.scenario.faults.extend(lock_driver(&driver).fired().iter().map(|fired| fired.fault.clone()));
+        }
+        self
+    }
 }
 
 /// A guard that supervises the simulations which report to its [`status`](Supervision::status). They must
@@ -53,7 +65,10 @@ pub(super) struct Supervision(Arc<SupervisedRun>);
 
 impl Supervision {
     pub(super) fn of_scenario(protocol: &'static dyn Protocol, scenario: &Scenario) -> Supervision {
-        Supervision::begin(scenario.seed, Some(Recipe { protocol, scenario: scenario.clone(), reseed: None }))
+        Supervision::begin(
+            scenario.seed,
+            Some(Recipe { protocol, scenario: scenario.clone(), reseed: None, driver: None }),
+        )
     }
 
     pub(super) fn of_cluster(seed: u64) -> Supervision {
@@ -79,6 +94,13 @@ impl Supervision {
         if let Some(recipe) = &mut *lock(&self.0.recipe) {
             deviations.clone_into(&mut recipe.scenario.deviations);
             recipe.reseed = reseed;
+        }
+    }
+
+    /// Records what adds faults to the scenario.
+    pub(super) fn follow(&self, driver: Option<SharedDriver>) {
+        if let Some(recipe) = &mut *lock(&self.0.recipe) {
+            recipe.driver = driver;
         }
     }
 

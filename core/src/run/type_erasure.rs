@@ -29,7 +29,9 @@ use crate::sim::continuation::with_next_observer;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::FaultHistory;
 use crate::sim::reactive::reactor::Reactor;
-use crate::sim::reactive::{ListedFaults, list_faults, with_reactor};
+use crate::sim::reactive::steering::Steering;
+use crate::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
+use crate::sim::script::driver::SharedDriver;
 use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
 use crate::watch::traffic::Traffic;
 use crate::workload::problem_kind::ProblemKind;
@@ -67,20 +69,30 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         observer: Option<&mut dyn Observer>,
     ) -> Summary {
         let setup = Setup { reseed, ..scenario.setup::<N>() };
-        run_and_judge(scenario, setup, Detail::Everything, observer)
+        run_and_judge(scenario, setup, Detail::Everything, observer, None)
     }
 
     fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        run_and_judge(scenario, scenario.setup::<N>(), Detail::NoDigest, None)
+        run_and_judge(scenario, scenario.setup::<N>(), Detail::NoDigest, None, None)
     }
 
     fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
-        run_and_judge(scenario, scenario.setup::<N>(), Detail::Figures(figures), None)
+        run_and_judge(scenario, scenario.setup::<N>(), Detail::Figures(figures), None, None)
     }
 
-    fn run_for_verdict(&self, scenario: &Scenario, observer: &mut dyn Observer) -> Summary {
+    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
+        let driver = steering.driver.clone();
+        run_and_judge(scenario, scenario.setup::<N>(), Detail::Everything, Some(observer), driver)
+    }
+
+    fn run_steered_for_verdict(
+        &self,
+        scenario: &Scenario,
+        steering: &Steering,
+        observer: &mut dyn Observer,
+    ) -> Summary {
         let detail = if scenario.expect.bounds.is_empty() { Detail::Figures(&[]) } else { Detail::NoDigest };
-        run_and_judge(scenario, scenario.setup::<N>(), detail, Some(observer))
+        run_and_judge(scenario, scenario.setup::<N>(), detail, Some(observer), steering.driver.clone())
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
@@ -126,10 +138,12 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     setup: Setup<N>,
     detail: Detail<'_>,
     mut observer: Option<&mut dyn Observer>,
+    driver: Option<SharedDriver>,
 ) -> Summary {
     let _names = scenario.show_roles::<N>();
     let supervision = Supervision::of_scenario(of::<N>(), scenario);
     supervision.vary(&setup.deviations, setup.reseed);
+    supervision.follow(driver.clone());
 
     let plan = RunPlan::from_setup(&setup);
     let shows_recovery = observer.is_some() && matches!(detail, Detail::Everything);
@@ -137,14 +151,14 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
     let (mut summary, recovery) = if scenario.measures_bytes() {
         let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);
-        let sim = build_sim(scenario, setup, &supervision, detail.has_digest());
+        let sim = with_driver(build_sim(scenario, setup, &supervision, detail.has_digest()), driver);
         let mut traffic = Traffic::new(scenario.nodes, regions, of_run).with_value_sizes(value_sizes);
         let run = run_to_end(sim, scenario.max_events, Some(&mut traffic));
         let (summary, recovery) = summarize_run::<N>(scenario, plan, run, detail, &mut held);
         let names = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
         (summary.with_bytes(traffic.finish(), &names), recovery)
     } else {
-        let sim = build_sim(scenario, setup, &supervision, detail.has_digest());
+        let sim = with_driver(build_sim(scenario, setup, &supervision, detail.has_digest()), driver);
         summarize_run::<N>(scenario, plan, run_to_end(sim, scenario.max_events, of_run), detail, &mut held)
     };
     recovery.extend_run(&mut summary, held, observer);
@@ -367,7 +381,10 @@ impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
 
     fn judge_in_full(&self, deviations: &[Deviation]) -> Judgement {
         let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-        Judgement::from_summary(&run_and_judge(&self.scenario, setup, Detail::NoDigest, None), &self.scenario)
+        Judgement::from_summary(
+            &run_and_judge(&self.scenario, setup, Detail::NoDigest, None, None),
+            &self.scenario,
+        )
     }
 }
 
@@ -439,7 +456,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
                 return Ok(None);
             }
             let setup = Setup { reseed: Some(reseed), ..setup.clone() };
-            return Ok(run_and_judge(scenario, setup, Detail::NoDigest, None).fingerprint(scenario));
+            return Ok(run_and_judge(scenario, setup, Detail::NoDigest, None, None).fingerprint(scenario));
         }
         let plan = RunPlan::from_setup(setup);
         let (summary, _) =

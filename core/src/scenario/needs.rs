@@ -3,6 +3,7 @@
 use super::Scenario;
 use super::document::{Document, ScenarioError};
 use crate::sim::fault::program::FaultNeed;
+use crate::sim::fault::table::KindRow;
 
 /// Returns an error for the first fault, or kind of the nemesis, whose need is not met.
 pub fn check_fault_needs(
@@ -22,7 +23,7 @@ pub fn check_fault_needs(
         check(format!("faults.{index}"), fault.fault.name(), FaultNeed::of(&fault.fault))?;
     }
     for kind in scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds) {
-        check("nemesis.kinds".to_owned(), kind.name(), FaultNeed::of_kind(*kind))?;
+        check("nemesis.kinds".to_owned(), kind.name(), KindRow::of(*kind).need)?;
     }
     Ok(())
 }

@@ -14,6 +14,11 @@ use crate::base::hash::stable_hash;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Key;
 use crate::base::time::Span;
+use crate::sim::fault::scope::FaultScope;
+use crate::sim::script::driver::Driver;
+use crate::sim::script::{AnchoredFault, Script};
+use crate::sim::step::roles::Roles;
+use crate::sim::step::{Clients, StepFinder};
 
 /// The parts of a system file that a run has used, and what its seed chooses among them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -54,6 +59,15 @@ pub struct SystemChoices {
     /// The `settle` and the `timeout` that the system file had. If it has a longer one later, the scenario gets that.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub limits: BTreeMap<String, Span>,
+    /// Whether this run has the strict disk, whatever the system file says.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub strict_disk: bool,
+    /// Whether time passes after each call that changes a file, so that a fault can come between two of them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub separate_changes: bool,
+    /// The steps after which the faults of the saved failure began. With them, `regress` aims each fault again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub anchors: Option<Vec<AnchoredFault>>,
 }
 
 impl SystemChoices {
@@ -84,6 +98,23 @@ impl SystemChoices {
         let sets = self.roles.values().chain([&self.optional]);
         sets.filter_map(NodeSet::max_node).any(|node| node.0 >= node_count)
     }
+}
+
+/// Returns the roles by which the steps of a scenario are named.
+pub fn roles_of(scenario: &Scenario) -> Roles {
+    Roles(scenario.system.as_ref().map(|system| system.roles.clone()).unwrap_or_default())
+}
+
+/// Returns the driver that plays these scripts in the run of a scenario. Without a scope, all faults are allowed.
+pub fn to_driver(
+    scenario: &Scenario,
+    scripts: Vec<Script>,
+    clients: Clients,
+    scope: Option<FaultScope>,
+) -> Driver {
+    let members = scenario.members();
+    let scope = scope.unwrap_or_else(|| FaultScope::all(&members));
+    Driver::new(scripts, StepFinder::new(roles_of(scenario), clients), members, scope, scenario.seed)
 }
 
 /// Returns the scenario with the counts of its roles, its settings and its load written out.

@@ -34,8 +34,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { !N::IS_EXTERNAL } {
             return due;
         }
-        N::client_hosts(&self.config)
-            .map_or(due, |hosts| due.max(hosts.requests_wait_until()).max(self.driver_holds_requests_until()))
+        N::client_hosts(&self.config).map_or(due, |hosts| due.max(hosts.requests_wait_until()))
     }
 
     pub(super) fn run_client_host_event(&mut self) {
@@ -50,16 +49,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Shows the observer the packets that have arrived outside the network. The nemesis does not get them, so they cannot change a run.
+    /// Reports the packets that have arrived outside the network.
     #[inline(always)]
     pub(super) fn report_hosted_packets(&mut self) {
-        let (Some(hosts), Some(attached)) = (N::client_hosts(&self.config), &mut self.observer) else {
-            return;
-        };
+        let Some(hosts) = N::client_hosts(&self.config) else { return };
         for HostedPacket { src, dst, sent, body } in hosts.take_packets() {
+            let Some(attached) = &mut self.observer else { return };
+            let event = TraceEvent::Packet { src, dst, sent, body: &body };
             if attached.observer.wants_logs() {
-                attached.observer.see(self.now, &TraceEvent::Packet { src, dst, sent, body: &body });
+                attached.observer.see(self.now, &event);
             }
+            attached.report_to_faults(self.now, &event);
         }
     }
 
@@ -105,10 +105,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let start_count = self.count_server_starts(id);
             self.dispatch_input(id, input, Source::Peer(id));
             if self.count_server_starts(id) > start_count
-                && let Some(reactor) = self.observer.as_mut().and_then(|observer| observer.reactor.as_mut())
+                && let Some(attached) = &mut self.observer
             {
-                // For rules, the restart of a server is as good as that of its node.
-                reactor.see(self.now, &TraceEvent::Start(id, 1));
+                // For rules and scripts, the restart of a server is as good as that of its node.
+                attached.report_to_faults(self.now, &TraceEvent::Start(id, 1));
             }
         } else if let HostedInput::Message(message) = input {
             self.notify_kernel(id, KernelEvent::Message(&message));

@@ -14,6 +14,7 @@ use crate::sim::network::LinkOverride;
 mod aimed;
 mod cycles;
 mod duration;
+pub(crate) mod group;
 mod history;
 pub(crate) mod long_outage;
 pub(crate) mod machine;
@@ -26,6 +27,7 @@ pub(crate) mod scope;
 mod stall;
 pub(crate) mod swarm;
 pub(crate) mod system;
+pub(crate) mod table;
 pub(crate) mod tcp;
 mod validation;
 

@@ -4,9 +4,8 @@ use std::fmt;
 
 use super::TraceEvent;
 use super::reactive::reactor::Reactor;
-use super::reactive::steering::SharedDriver;
+use super::script::driver::{SharedDriver, lock_driver};
 use crate::base::id::{ClientId, NodeId};
-use crate::base::thread_pool::lock;
 use crate::base::time::Time;
 use crate::node::Rejection;
 use crate::node::inspection::InspectedState;
@@ -89,11 +88,16 @@ impl AttachedObserver<'_> {
             self.report_logs();
         }
         self.observer.see(now, &event);
+        self.report_to_faults(now, &event);
+    }
+
+    /// Reports an event to what chooses faults from events.
+    pub(super) fn report_to_faults(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let Some(reactor) = &mut self.reactor {
-            reactor.see(now, &event);
+            reactor.see(now, event);
         }
         if let Some(driver) = &self.driver {
-            lock(driver).see(now, &event);
+            lock_driver(driver).see(now, event);
         }
     }
 

@@ -9,7 +9,7 @@ use super::fault::{Fault, FaultTransition, insert_transition};
 use super::faults::FaultSchedule;
 use super::network::Network;
 use super::observer::AttachedObserver;
-use crate::base::thread_pool::lock;
+use super::script::driver::{SharedDriver, lock_driver};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
@@ -21,7 +21,6 @@ pub(crate) mod rules;
 pub(crate) mod steering;
 
 use reactor::Reactor;
-use steering::SharedDriver;
 
 /// The faults that a scenario must list to repeat a run, and what is known about each.
 #[derive(Clone, Debug)]
@@ -62,7 +61,7 @@ pub fn with_reactor<N: Node, W>(mut sim: Sim<'_, N, W>, reactor: Option<Reactor>
     sim
 }
 
-/// Returns the cluster with a driver, if there is one. It takes the place of a reactor.
+/// Returns the cluster with a driver, if there is one.
 pub fn with_driver<N: Node, W>(mut sim: Sim<'_, N, W>, driver: Option<SharedDriver>) -> Sim<'_, N, W> {
     if driver.is_some() {
         sim.observer.get_or_insert_with(AttachedObserver::default).driver = driver;
@@ -74,31 +73,20 @@ pub fn with_driver<N: Node, W>(mut sim: Sim<'_, N, W>, driver: Option<SharedDriv
 impl AttachedObserver<'_> {
     #[inline(never)]
     fn next_reaction(&self) -> Time {
-        match (&self.driver, &self.reactor) {
-            (Some(driver), _) => lock(driver).due(),
-            (None, Some(reactor)) => reactor.due(),
-            (None, None) => Time::MAX,
-        }
+        let of_driver = self.driver.as_ref().map_or(Time::MAX, |driver| lock_driver(driver).due());
+        self.reactor.as_ref().map_or(of_driver, |reactor| reactor.due().min(of_driver))
     }
 
     fn react(&mut self, at: Time, schedule: &mut FaultSchedule) {
-        if let Some(driver) = &self.driver {
-            if let Some(fault) = lock(driver).act(at) {
-                schedule.add_reaction(fault);
-            }
-        } else if let Some(reactor) = &mut self.reactor {
+        if let Some(reactor) = self.reactor.as_mut().filter(|reactor| reactor.due() == at) {
             reactor.act(at, schedule);
+        } else if let Some(fault) = self.driver.as_ref().and_then(|driver| lock_driver(driver).act(at)) {
+            schedule.add_reaction(fault);
         }
     }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns the time until which a driver holds back the requests of client programs.
-    pub(super) fn driver_holds_requests_until(&self) -> Time {
-        let driver = self.observer.as_ref().and_then(|observer| observer.driver.as_ref());
-        driver.map_or(Time::ZERO, |driver| lock(driver).requests_wait_until())
-    }
-
     /// Returns when the reactor next wants to act, or [`Time::MAX`].
     #[inline(always)]
     pub(super) fn next_reaction(&self) -> Time {

@@ -47,6 +47,11 @@ pub struct Mount {
 }
 
 impl Mount {
+    /// Returns whether a file has changed in this instant, and since the last call.
+    pub(crate) fn take_new_change(&self) -> bool {
+        std::mem::take(&mut lock(&self.disk).has_new_change)
+    }
+
     /// Returns the folder in which the node's process begins, as it sees it.
     pub fn start_folder(&self) -> PathBuf {
         lock(&self.disk).start_folder()

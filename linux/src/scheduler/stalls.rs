@@ -1,4 +1,4 @@
-//! Holds threads back before system calls, while a `stall` fault lasts.
+//! Holds threads back before system calls: while a `stall` fault lasts, and after a change of a file.
 //!
 //! A race can hide behind any call, also one that no filter traps, such as a short write(2). So during the fault threads stop at the entry
 //! of every call, as without a filter. At all other times there is no further stop.
@@ -13,6 +13,9 @@ use crate::machine::ids::Ids;
 use crate::ptrace::tracee::{RESTART_ALWAYS, would_block};
 use crate::table::Syscall;
 
+/// The time that passes after a change of a file, in nanoseconds. A fault can begin only between two instants.
+const CHANGE_NANOS: u64 = 20_000;
+
 /// The stalls of a node's threads.
 #[derive(Debug, Default)]
 pub(crate) struct Stalls {
@@ -22,6 +25,9 @@ pub(crate) struct Stalls {
     repeating: Vec<ThreadId>,
     /// The stalls that have begun since the last step.
     pub(crate) begun: Vec<ThreadStall>,
+    /// Whether time passes after each change of a file, and how often it has since the last step.
+    pub(crate) separates_changes: bool,
+    pub(crate) separation_count: u32,
 }
 
 impl Stalls {
@@ -47,6 +53,25 @@ impl Stalls {
         }
     }
 
+    /// Lets a thread wait before a trapped call, if `take_change` says that a file has just changed.
+    pub(crate) fn wait_after_change(
+        &mut self,
+        scheduler: &mut Scheduler,
+        id: ThreadId,
+        call: &Syscall,
+        take_change: impl FnOnce() -> bool,
+    ) -> Option<Action> {
+        let thread = scheduler.thread(id);
+        let is_first_try = thread.pending.is_none() && !thread.has_blocked_in_kernel;
+        if !self.separates_changes || !is_first_try || call.row().stall_name.is_none() || !take_change() {
+            return None;
+        }
+        thread.tracee.postpone_call(RESTART_ALWAYS);
+        self.separation_count += 1;
+        let deadline = scheduler.now.saturating_add(CHANGE_NANOS);
+        Some(scheduler.wait(id, WaitKind::Stalled, Some(deadline)))
+    }
+
     /// Draws whether a thread stalls before the call at whose entry it is stopped. If so, the kernel begins the call again afterwards.
     pub(crate) fn stall_before(
         &mut self,
@@ -55,7 +80,7 @@ impl Stalls {
         id: ThreadId,
         call: &Syscall,
     ) -> Option<Action> {
-        let Stalls { draws, repeating, begun } = self;
+        let Stalls { draws, repeating, begun, .. } = self;
         let (pace, stream) = draws.as_mut()?;
         let is_repeated = repeating.extract_if(.., |other| *other == id).count() > 0;
         let thread = scheduler.thread(id);

@@ -264,7 +264,9 @@ impl Tracer {
         }
         let is_retry = std::mem::take(&mut node.scheduler.thread(id).stops_at_next_call);
         if stop == TraceStop::Trapped || (turns.lacks_filter && call.is_trapped()) {
-            self.handle_call(id, call)
+            let take_change = || self.files.mount.as_ref().is_some_and(|mount| mount.take_new_change());
+            let wait = turns.stalls.wait_after_change(&mut node.scheduler, id, &call, take_change);
+            wait.unwrap_or_else(|| self.handle_call(id, call))
         } else if is_retry && !call.is_trapped() {
             Caller::new(node, id, call).begin_attempt()
         } else {

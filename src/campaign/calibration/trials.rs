@@ -5,6 +5,7 @@ use rumormill_core::internal::Lookahead;
 use crate::base::time::Span;
 use crate::campaign::hunt::{Hunt, MeasuredRun};
 use crate::campaign::pace::RequestLog;
+use crate::campaign::plan::planner::separate_steps;
 use crate::campaign::progress::now;
 use crate::campaign::settings::Settings;
 use crate::failure::Failure;
@@ -33,14 +34,9 @@ pub(super) struct Trials<'scope, 'env> {
 impl Trial {
     pub(super) fn run(&self, hunt: &Hunt<'_>, settings: &Settings) -> TrialResult {
         let scenario = self.to_scenario(hunt, settings)?;
-        let log = if scenario.faults.is_empty() && settings.nodes.has_client_programs() {
-            RequestLog::with_client_work()
-        } else {
-            RequestLog::default()
-        };
-
+        let nodes = settings.nodes;
         let sorter = hunt.to_sorter();
-        let run = move || MeasuredRun::of_trial(sorter, &scenario, log);
+        let run = move || MeasuredRun::of_trial(sorter, &scenario, nodes);
         match hunt.subject.program {
             // A signal ends such a run by itself.
             Some(_) => run().map(Some),
@@ -61,6 +57,9 @@ impl Trial {
         settings.faults.kinds.clear();
         settings.load.time_limit = Some(self.time_limit);
         settings.load.rate.get_or_insert(self.rate);
+        if self.fault.is_none() {
+            separate_steps(&mut settings);
+        }
         if let Some(file) = &mut settings.scenario_file {
             file.remove_key("operations");
             file.remove_key("faults");

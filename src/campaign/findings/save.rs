@@ -170,11 +170,13 @@ impl Drop for EarlyFolder {
     }
 }
 
-/// Returns a scenario of a system file with the identity of its failure, and the types of requests that its run has served.
+/// Returns a scenario of a system file with the identity of its failure, the steps of its faults, and the types of
+/// requests that its run has served.
 pub(crate) fn with_identity(mut scenario: Scenario, summary: &Summary) -> Scenario {
     let identity = summary.fingerprint(&scenario);
     if let Some(system) = &mut scenario.system {
         system.failure = identity;
+        system.anchors = Some(summary.programs.anchors.clone());
         system.served = (scenario.workload.name == REQUESTS).then(|| summary.programs.served_types.clone());
     }
     scenario

@@ -10,8 +10,8 @@ use super::{Hunt, MeasuredRun, repetition};
 use crate::campaign::findings::save::{SavedFile, save_failure_of_hunt};
 use crate::campaign::findings::{FailedRun, FailedRuns, MAX_DIFFERENT_FAILURES};
 use crate::campaign::hunt_result::{Finding, HuntResult};
-use crate::campaign::plan::Strategy;
 use crate::campaign::stored_hunt;
+use crate::campaign::strategies::stress;
 use crate::workload::Verdict;
 
 pub(super) struct Journal<'a> {
@@ -160,8 +160,9 @@ fn add_run(result: &mut HuntResult, run: &MeasuredRun) {
     result.tally.add(&run.outcome);
     result.reached.add(&run.reach);
     result.spins |= run.spins;
+    *result.strategies.entry(run.strategy.to_owned()).or_default() += 1;
     let is_judged = run.outcome.verdict != Verdict::Unknown && run.outcome.known.unjudged_runs == 0;
     result.judged_fault_runs += u64::from(is_judged && run.reach.fault_count() > 0);
     result.judged_stress_runs +=
-        u64::from(run.strategy == Strategy::Stress && run.outcome.verdict != Verdict::Unknown);
+        u64::from(run.strategy == stress::NAME && run.outcome.verdict != Verdict::Unknown);
 }

@@ -2,19 +2,24 @@
 
 use std::sync::Arc;
 
-use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, Steering, WarningTopic};
+use rumormill_core::internal::{
+    ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, WarningTopic, lock_driver,
+};
 
 use super::repetition::Repetition;
+use super::tried_steps::list_tried_steps;
 use crate::base::id::NodeId;
-use crate::base::thread_pool::lock;
+use crate::base::time::Time;
 use crate::campaign::findings::FailedRun;
 use crate::campaign::findings::failing_run::ObservedRun;
 use crate::campaign::findings::save::with_identity;
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::known::Sorter;
 use crate::campaign::pace::RequestLog;
-use crate::campaign::plan::{Driver, Plan, PlannedRun, Strategy};
+use crate::campaign::plan::{Plan, PlannedRun};
 use crate::campaign::reach::{Reach, ReachCounter};
+use crate::campaign::settings::NodeKind;
+use crate::campaign::strategies::stress;
 use crate::campaign::subject::{Subject, require_start};
 use crate::campaign::tally::RunOutcome;
 use crate::cancellation::has_cancelled;
@@ -28,7 +33,7 @@ use crate::workload::Verdict;
 #[derive(Clone)]
 pub(crate) struct MeasuredRun {
     pub(crate) outcome: RunOutcome,
-    pub(crate) strategy: Strategy,
+    pub(crate) strategy: &'static str,
     pub(crate) reach: Reach,
     pub(crate) busiest: NodeId,
     /// Whether threads of a server have computed without end.
@@ -50,15 +55,16 @@ impl MeasuredRun {
     pub(super) fn of_seed(sorter: Sorter, plan: &Plan, seed: u64, repetition: Repetition) -> MeasuredRun {
         let subject = sorter.subject;
         let name = format!("seed {seed}");
-        let make = |planned| match subject.program {
-            Some(_) => measure(sorter, &planned, None, &name).0,
-            None => measure_rust_nodes(sorter, &planned, repetition, &name),
+        let make = |planned: &PlannedRun| match subject.program {
+            Some(_) => measure(sorter, planned, Some(planned.to_driver()), None, &name).0,
+            None => measure_rust_nodes(sorter, planned, repetition, &name),
         };
-        let mut run = make(plan.to_run(subject.protocol, seed));
+        let planned = plan.to_run(subject.protocol, seed);
+        let mut run = make(&planned);
         if run.is_too_small
-            && let Some(larger) = plan.to_larger_run(subject.protocol, seed)
+            && let Some(larger) = plan.to_larger_run(subject.protocol, &planned)
         {
-            let replaced = std::mem::replace(&mut run, make(larger));
+            let replaced = std::mem::replace(&mut run, make(&larger));
             run.diverged = run.diverged.or(replaced.diverged);
             // What the nodes did in the smaller run may still point to a bug.
             for warning in replaced.outcome.warnings {
@@ -69,7 +75,7 @@ impl MeasuredRun {
             }
         }
 
-        if run.strategy == Strategy::Stress {
+        if run.strategy == stress::NAME {
             // Its many successes would hide that the runs with faults have hardly any.
             run.reach.requests = 0;
             run.reach.served = 0;
@@ -81,14 +87,21 @@ impl MeasuredRun {
     pub(crate) fn of_trial(
         sorter: Sorter,
         scenario: &Scenario,
-        mut log: RequestLog,
+        nodes: NodeKind,
     ) -> Result<(MeasuredRun, RequestLog), Failure> {
         let subject = sorter.subject;
+        let planned = PlannedRun::new(scenario.clone(), nodes);
+        let driver = planned.to_driver();
+        let mut log = RequestLog::default();
         let (mut run, summary) =
-            measure(sorter, &PlannedRun::new(scenario.clone()), Some(&mut log), "calibration");
+            measure(sorter, &planned, Some(driver.clone()), Some(&mut log), planned.strategy);
         require_start(&summary)?;
         if subject.program.is_none() && run.has_failed {
-            run.repeat(subject, scenario, &summary);
+            run.repeat(subject, &planned, &summary);
+        }
+        if scenario.faults.is_empty() {
+            let load = Time::ZERO + scenario.warmup..summary.storm_end;
+            log.tasks = lock_driver(&driver).to_log().list_usual_tasks(&load);
         }
         Ok((run, log))
     }
@@ -100,17 +113,26 @@ impl MeasuredRun {
     }
 
     /// Runs the scenario again, and compares the digests.
-    fn repeat(&mut self, subject: Subject, scenario: &Scenario, summary: &Summary) {
-        if subject.protocol.run(scenario, None, None).digest != summary.digest {
-            self.diverged = Some(Box::new(scenario.clone()));
+    fn repeat(&mut self, subject: Subject, planned: &PlannedRun, summary: &Summary) {
+        let scenario = planned.with_fired_faults(summary);
+        if subject.protocol.run(&scenario, None, None).digest != summary.digest {
+            self.diverged = Some(Box::new(scenario));
         }
     }
 
     /// Returns the measurements of a run, still without its failure.
-    fn new(planned: &PlannedRun, summary: &Summary, counter: ReachCounter) -> MeasuredRun {
+    fn new(
+        planned: &PlannedRun,
+        steering: &Steering,
+        summary: &Summary,
+        counter: ReachCounter,
+    ) -> MeasuredRun {
         let PlannedRun { strategy, ref scenario, drawn_count, .. } = *planned;
         let busiest = counter.busiest();
-        let reach = counter.finish(scenario, summary);
+        let mut reach = counter.finish(scenario, summary);
+        if let Some(driver) = &steering.driver {
+            reach.steps = list_tried_steps(planned, &lock_driver(driver), summary);
+        }
         let mut outcome = RunOutcome::new(scenario, summary);
         outcome.excuse_drawn_faults(scenario, summary, drawn_count);
 
@@ -149,7 +171,11 @@ impl MeasuredRun {
             let is_observed = scenario.system.is_some() && scenario.faults == explicit.scenario.faults;
             let observe = || Arc::new(ObservedRun { explicit: explicit.clone(), summary: summary.clone() });
             let failure = FailedRun::new(with_identity(scenario.clone(), summary), summary);
-            self.failures.push(FailedRun { observed: is_observed.then(observe), ..failure });
+            self.failures.push(FailedRun {
+                observed: is_observed.then(observe),
+                strategy: Some(self.strategy),
+                ..failure
+            });
         }
     }
 }
@@ -168,17 +194,19 @@ fn measure_rust_nodes(
 ) -> MeasuredRun {
     let scenario = &planned.scenario;
     let subject = sorter.subject;
-    let measure_in_full = || measure(sorter, planned, None, name);
+    let to_driver = || (!planned.scripts.is_empty()).then(|| planned.to_driver());
+    let measure_in_full = || measure(sorter, planned, to_driver(), None, name);
     if repetition == Repetition::Always {
         let (mut run, summary) = measure_in_full();
-        run.repeat(subject, scenario, &summary);
+        run.repeat(subject, planned, &summary);
         return run;
     }
 
     let mut counter = new_counter(scenario);
-    let first = subject.protocol.run_for_verdict(scenario, &mut counter);
+    let steering = Steering { driver: to_driver(), ..Steering::default() };
+    let first = subject.protocol.run_steered_for_verdict(scenario, &steering, &mut counter);
     if first.fingerprint(scenario).is_none() {
-        let run = MeasuredRun::new(planned, &first, counter);
+        let run = MeasuredRun::new(planned, &steering, &first, counter);
         if run.outcome.verdict == Verdict::Pass {
             return run;
         }
@@ -189,7 +217,7 @@ fn measure_rust_nodes(
         || first.problems != second.problems
         || first.counters != second.counters
     {
-        run.diverged = Some(Box::new(scenario.clone()));
+        run.diverged = Some(Box::new(planned.with_fired_faults(&second)));
     }
     run
 }
@@ -198,12 +226,13 @@ fn measure_rust_nodes(
 fn measure(
     sorter: Sorter,
     planned: &PlannedRun,
+    driver: Option<SharedDriver>,
     log: Option<&mut RequestLog>,
     name: &str,
 ) -> (MeasuredRun, Summary) {
-    let PlannedRun { ref scenario, max_restarts, ref driver, .. } = *planned;
+    let PlannedRun { ref scenario, max_restarts, .. } = *planned;
     let subject = sorter.subject;
-    let steering = Steering { max_restarts, driver: driver.as_ref().map(Driver::to_shared) };
+    let steering = Steering { max_restarts, driver };
 
     let mut recorder = ExplicitRecorder::new(subject.protocol, scenario);
     let mut counter = new_counter(scenario);
@@ -211,18 +240,11 @@ fn measure(
     observers.0.extend(log.map(|log| log as &mut dyn Observer));
     let summary = subject.protocol.run_steered(scenario, &steering, &mut observers);
 
-    let mut run = MeasuredRun::new(planned, &summary, counter);
-    if let Some(Driver::Steps(driver)) = &driver {
-        run.reach.steps = lock(driver).to_coverage(scenario, &summary);
-    }
-
+    let mut run = MeasuredRun::new(planned, &steering, &summary, counter);
     if run.has_failed && !has_cancelled() {
         let mut explicit = recorder.finish(scenario, Some(&summary));
-        if driver.is_some() {
+        if !planned.scripts.is_empty() {
             explicit.scenario.faults.clone_from(&summary.faults);
-        }
-        if let Some(Driver::Steps(driver)) = &driver {
-            lock(driver).write_out(&mut explicit.scenario);
         }
         run.add_failures(sorter, &explicit, &summary);
     }

@@ -143,7 +143,7 @@ impl Trial {
 
 /// Observes whether and when requests are answered.
 #[derive(Default)]
-struct Answers {
+pub(super) struct Answers {
     /// The index of each request that has got an answer, with the time of that.
     times: Vec<(usize, Time)>,
     /// The indices of those that have succeeded.
@@ -153,6 +153,11 @@ struct Answers {
 }
 
 impl Answers {
+    /// Returns the run that was observed, which must not have failed.
+    pub(super) fn into_run(self, summary: Summary) -> AnsweredRun {
+        AnsweredRun { summary, lacks_load: false, answers: self }
+    }
+
     /// Returns the pace of the answers to the requests that a scenario lists, and the time of the last one.
     fn measure_pace(&self, scenario: &Scenario) -> (Pace, Time) {
         let steps = list_steps(scenario);

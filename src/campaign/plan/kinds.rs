@@ -1,8 +1,9 @@
 //! The kinds of faults that a test or a hunt draws: those that the user names, or else the defaults that apply to the nodes.
 
-use rumormill_core::internal::{DEFAULT_KINDS, MIN_LONG_OUTAGE_WINDOW};
+use rumormill_core::internal::{DiskModel, Drawn, KindRow, MIN_LONG_OUTAGE_WINDOW};
 
 use crate::base::rounded::format_span;
+use crate::campaign::hunt_result::NotTried;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::deployment::{Deployment, KindName};
 use crate::failure::Failure;
@@ -13,33 +14,12 @@ use crate::workload::FaultClass;
 /// The kinds that are no faults, but say how the other kinds are combined.
 const STRATEGIES: [NemesisKind; 2] = [NemesisKind::Reactive, NemesisKind::Swarm];
 
-/// The kinds that `all` adds to the defaults. It leaves out `wipe`, which destroys synced data, and the variants of crashes and pauses.
-const FURTHER_KINDS: [NemesisKind; 11] = {
-    use NemesisKind::*;
-    [Reset, Split, Skew, ClockStep, Disk, CrashInStall, FullDisk, Lookups, NewAddress, SilentDrop, KillChild]
-};
-
 pub(crate) fn is_strategy(kind: &NemesisKind) -> bool {
     STRATEGIES.contains(kind)
 }
 
-/// Returns the class under which a workload says whether its protocols must survive a kind. `None` if all must.
-pub(crate) fn to_class(kind: NemesisKind) -> Option<FaultClass> {
-    use NemesisKind::*;
-    match kind {
-        Partition => Some(FaultClass::Partition),
-        Crash | Churn | Disk | FullDisk | CrashAll | CrashInSync | CrashInStall => Some(FaultClass::Crash),
-        Kill | KillAll | KillInSync | KillInStall | Stop | NewAddress | KillChild | LongOutage => {
-            Some(FaultClass::Kill)
-        }
-        Pause | PauseClients | OneClient => Some(FaultClass::Pause),
-        Wipe => Some(FaultClass::Wipe),
-        Flaky => Some(FaultClass::Flaky),
-        Slow => Some(FaultClass::Slow),
-        Skew | ClockStep => Some(FaultClass::Skew),
-        Suspend => Some(FaultClass::Suspend),
-        Stall | SlowSync | Action | Reset | Split | SilentDrop | Lookups | Swarm | Reactive => None,
-    }
+pub(crate) fn name_of(kind: NemesisKind) -> &'static str {
+    KindRow::of(kind).name
 }
 
 /// Returns whether programs have disks, and the settings name only strategies.
@@ -54,7 +34,8 @@ pub(crate) fn is_open_with_disks(settings: &Settings) -> bool {
 pub(crate) fn for_hunt(settings: &Settings, survives: &[FaultClass]) -> Vec<NemesisKind> {
     let mut kinds = settings.faults.kinds.clone();
     if kinds.iter().all(is_strategy) && !settings.nodes.has_disks() {
-        let is_fair = |kind: &NemesisKind| to_class(*kind).is_none_or(|class| survives.contains(&class));
+        let is_fair =
+            |kind: &NemesisKind| KindRow::of(*kind).class.is_none_or(|class| survives.contains(&class));
         kinds.extend(list_defaults(settings).into_iter().filter(is_fair));
     }
     with_strategy(kinds)
@@ -71,7 +52,11 @@ pub(crate) fn with_strategy(mut kinds: Vec<NemesisKind>) -> Vec<NemesisKind> {
 /// Returns the kinds of the scenario's nemesis.
 pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
     let mut kinds = settings.faults.kinds.clone();
-    let mut added = if is_open_with_disks(settings) { list_defaults(settings) } else { Vec::new() };
+    // Left open, the nemesis would draw its own defaults, and the excluded kinds with them.
+    let excludes_defaults =
+        !settings.faults.excluded.is_empty() && !kinds.is_empty() && kinds.iter().all(is_strategy);
+    let mut added =
+        if is_open_with_disks(settings) || excludes_defaults { list_defaults(settings) } else { Vec::new() };
     if settings.faults.has_all {
         added.extend(list_all(settings));
     }
@@ -82,6 +67,7 @@ pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
             kinds.push(kind);
         }
     }
+    kinds.retain(|kind| !is_excluded(*kind, &settings.faults.excluded));
 
     if !is_open_with_disks(settings)
         && settings.profile() == Profile::Maelstrom
@@ -95,23 +81,72 @@ pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
     kinds
 }
 
-/// Returns the kinds that `all` would add to a hunt of programs.
-pub(crate) fn list_untried(settings: &Settings) -> Vec<NemesisKind> {
-    if matches!(settings.nodes, NodeKind::Rust) {
-        return Vec::new();
+/// Returns whether a kind is excluded, or contains the faults of one that is.
+fn is_excluded(kind: NemesisKind, excluded: &[NemesisKind]) -> bool {
+    excluded.iter().any(|other| *other == kind || KindRow::of(kind).contains.contains(other))
+}
+
+/// Returns an error if no kind of fault is left.
+pub(crate) fn check_exclusions(settings: &Settings) -> Result<(), Failure> {
+    let is_exclusion = |name: &KindName| matches!(name, KindName::Without(_));
+    let excludes =
+        !settings.faults.excluded.is_empty() || list_names_of_file(settings).iter().any(is_exclusion);
+    if excludes && to_drawn(settings).iter().all(is_strategy) {
+        return Err(Failure::usage(
+            "--nemesis: every kind of fault that applies is excluded; exclude fewer kinds",
+        ));
     }
+    Ok(())
+}
+
+/// Returns the kinds of the system file, unless the user has named others.
+fn list_names_of_file(settings: &Settings) -> &'static [KindName] {
+    match settings.nodes.system_file() {
+        Some(file) if settings.faults.kinds.iter().all(is_strategy) => &file.faults.kinds,
+        Some(_) | None => &[],
+    }
+}
+
+/// Returns whether the option or the system file names all kinds.
+pub(crate) fn has_all(settings: &Settings) -> bool {
+    settings.faults.has_all || list_names_of_file(settings).contains(&KindName::All)
+}
+
+/// Returns whether some runs of a hunt have the strict disk.
+pub(crate) fn draws_disk(settings: &Settings) -> bool {
+    has_all(settings) && settings.disk.is_none() && settings.nodes.system_file().is_some()
+}
+
+/// Returns the kinds of faults and the disk that a hunt leaves out, as far as its settings say.
+pub(crate) fn list_untried(settings: &Settings) -> Vec<NotTried> {
     let drawn = to_drawn(settings);
     let is_drawn =
         |kind| drawn.contains(&kind) || (kind == NemesisKind::Pause && drawn.contains(&NemesisKind::Suspend));
-    list_all(settings).into_iter().filter(|kind| !is_drawn(*kind)).collect()
+    let mut entries = Vec::new();
+    for kind in list_all(settings).into_iter().filter(|kind| !is_drawn(*kind)) {
+        if is_excluded(kind, &settings.faults.excluded) || has_all(settings) {
+            entries.push(NotTried::new(name_of(kind), "excluded"));
+        } else if !matches!(settings.nodes, NodeKind::Rust) {
+            entries.push(NotTried::new(name_of(kind), "--nemesis all"));
+        }
+    }
+    if settings.nodes.has_disks() && settings.disk != Some(DiskModel::Strict) && !draws_disk(settings) {
+        entries.push(NotTried::new("the strict disk", "--disk=strict"));
+    }
+    entries
+}
+
+/// Returns the default kinds that apply to the nodes.
+fn list_usual(settings: &Settings) -> Vec<NemesisKind> {
+    KindRow::list_kinds(Drawn::ByDefault).into_iter().filter(|kind| applies(*kind, settings)).collect()
 }
 
 /// Returns the kinds for which `all` stands.
 fn list_all(settings: &Settings) -> Vec<NemesisKind> {
-    let mut kinds = Vec::from_iter(DEFAULT_KINDS.into_iter().filter(|kind| applies(*kind, settings)));
-    for kind in FURTHER_KINDS {
-        if is_possible(kind, settings) && !kinds.contains(&kind) {
-            kinds.push(kind);
+    let mut kinds = list_usual(settings);
+    for row in KindRow::all().iter().filter(|row| row.drawn != Drawn::ByName) {
+        if is_possible(row.kind, settings) && !kinds.contains(&row.kind) {
+            kinds.push(row.kind);
         }
     }
     kinds
@@ -144,19 +179,22 @@ pub(crate) fn check_long_outage(settings: &Settings) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Returns the kinds of the system file, or else those of [`DEFAULT_KINDS`] that apply.
+/// Returns the kinds of the system file, or else the defaults that apply. The file may exclude some.
 fn list_defaults(settings: &Settings) -> Vec<NemesisKind> {
     let mut kinds = Vec::new();
+    let mut excluded = Vec::new();
     for name in settings.nodes.system_file().iter().flat_map(|file| &file.faults.kinds) {
         match name {
             KindName::All => kinds.extend(list_all(settings)),
             KindName::One(kind) => kinds.push(*kind),
+            KindName::Without(kind) => excluded.push(kind.0),
         }
     }
     kinds.retain(|kind| !is_strategy(kind));
     if kinds.is_empty() {
-        kinds.extend(DEFAULT_KINDS.into_iter().filter(|kind| applies(*kind, settings)));
+        kinds = list_usual(settings);
     }
+    kinds.retain(|kind| !is_excluded(*kind, &excluded));
     kinds
 }
 
@@ -222,6 +260,15 @@ mod tests {
         assert_eq!(list_hunted(NodeKind::Rust, &[Wipe], &[]), [Wipe, Reactive, Swarm]);
         assert_eq!(list_hunted(NodeKind::Rust, &[Swarm], &[FaultClass::Slow]), [Swarm, Slow]);
         assert_eq!(list_for_system("roles.db.run = 'db'\nfaults.kinds = ['skew']"), [Reactive, Swarm, Skew]);
+    }
+
+    #[test]
+    fn an_excluded_kind_takes_those_that_contain_it_with_it() {
+        let kinds = list_for_system("roles.db.run = 'db'\nfaults.kinds = ['all', '-crash', '-clock-step']");
+        assert!(kinds.contains(&FullDisk) && kinds.contains(&KillAll), "{kinds:?}");
+        assert!(
+            ![Crash, CrashAll, CrashInSync, CrashInStall, ClockStep].iter().any(|kind| kinds.contains(kind))
+        );
     }
 
     #[test]

@@ -48,7 +48,12 @@ impl Settings {
         if self.faults.kinds.is_empty() {
             document.remove_key("nemesis");
         } else {
+            kinds::check_exclusions(self)?;
             keys.extend(self.list_nemesis_keys(&document));
+        }
+
+        if self.separates_changes && self.nodes.system_file().is_some() {
+            keys.push(key("system.separate_changes", "--system", json!(true)));
         }
 
         for Key { path, option, value } in keys {

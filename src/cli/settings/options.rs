@@ -97,7 +97,7 @@ pub(in crate::cli) struct FaultArgs {
     /// Kinds of random faults, such as swarm or partition,crash. They are partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk;
     /// crash-all, kill-all (all nodes at once); slow-sync, crash-in-sync, kill-in-sync; stall (threads, to find races), crash-in-stall,
     /// kill-in-stall; pause-clients; action; reset, split (TCP); stop (SIGTERM); one-client; long-outage; clock-step;
-    /// full-disk; lookups, new-address (DNS); silent-drop; kill-child; or all that apply.
+    /// full-disk; lookups, new-address (DNS); silent-drop; kill-child; or all that apply. A minus leaves a kind out: all,-clock-step.
     /// With swarm, each seed draws its own kinds and rates. With reactive, faults
     /// respond to what the nodes do, as in `hunt`.
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]

@@ -9,7 +9,7 @@ use super::{VirtualTest, replay_command};
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::known::{SortedRun, format_entry};
-use crate::campaign::reach::FaultGroup;
+use crate::campaign::reach::list_effective_groups;
 use crate::campaign::subject::Subject;
 use crate::campaign::tally::{Cause, KnownTally};
 use crate::cli::ci::{Case, Suite};
@@ -68,7 +68,7 @@ fn to_cause(failure: &ScenarioRun) -> Cause {
 }
 
 fn to_entry(failure: &ScenarioRun) -> Option<String> {
-    format_entry(&to_cause(failure), &FaultGroup::list_effective(&failure.scenario, &failure.summary))
+    format_entry(&to_cause(failure), &list_effective_groups(&failure.scenario, &failure.summary))
 }
 
 /// Returns rows for what the summary of the first failure does not show, because controls have found it.

@@ -1,7 +1,7 @@
 //! The packets that travel in the agenda, and not in the simulator's network: those of clients and checks, and all
 //! before time 0. This module delays them, holds them at cuts, and keeps them for observers.
 
-use rumormill_core::internal::{Direction, HostedPacket, log_queue};
+use rumormill_core::internal::{Direction, HostedPacket};
 
 use super::Event;
 use super::clients::Clients;
@@ -11,7 +11,7 @@ use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::packets::connections::is_tcp_segment;
-use crate::process::external_node::{Body, ExternalNode, NodeContext};
+use crate::process::external_node::{Body, ExternalNode};
 use crate::sim::fault::FaultKind;
 use crate::sim::network::{Delivery, Network, NetworkConfig, Order, Profile};
 use crate::sim::{PacketHost, Setup};
@@ -123,22 +123,19 @@ impl Clients {
         }
     }
 
-    /// Keeps a packet for the obself. During the boot it is not known yet whether there are any.
+    /// Keeps a packet for the observers and the steps. Of the boot, only the first TCP segments are kept.
     pub(super) fn note_arrival(
         &mut self,
         site: &mut Site,
         departure: Departure,
         receiver: NodeId,
         packet: &Body,
-        ctx: &NodeContext<'_>,
     ) {
         if site.run.boot_time.is_none() {
             if !is_tcp_segment(&packet.text) || self.links.arrived.boot_bytes > MAX_BOOT_BYTES {
                 return;
             }
             self.links.arrived.boot_bytes += packet.text.len();
-        } else if log_queue(ctx).is_none() {
-            return;
         }
         let Departure { src, sent } = departure;
         self.links.arrived.list.push(HostedPacket {

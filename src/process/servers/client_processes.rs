@@ -213,6 +213,9 @@ impl Clients {
         if site.has_clients_on_nodes() {
             process.traced.retry_waits();
             process.traced.tracer.set_stall_pace(site.machines.stalls[me.index()].pace_at(now));
+            if site.machines.separates_changes {
+                process.traced.tracer.separate_changes();
+            }
         }
         site.machines.faults.begin_step(&mut process.traced, place, now);
         let clocks = process.to_own_clocks(site.machines.faults.apply_steps(place, now, clocks));

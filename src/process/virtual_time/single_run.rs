@@ -8,10 +8,12 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
+use rumormill_core::internal::script::Clients;
 use rumormill_core::internal::{
     Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
-    Steering, WithoutLogs, add_warnings, aimed_hits, check_simulation, excuse_refusals, list_faults,
-    run_with_guard, set_disk_counters, stop_evidence, with_driver, with_next_observer, with_reactor,
+    SharedDriver, Steering, WithoutLogs, add_warnings, aimed_hits, check_simulation, excuse_refusals,
+    list_faults, lock_driver, run_with_guard, set_disk_counters, stop_evidence, to_driver, with_driver,
+    with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -95,6 +97,7 @@ pub(super) struct RunResult {
 struct Start {
     setup: Setup<ExternalNode>,
     reactor: Option<Reactor>,
+    driver: Option<SharedDriver>,
     guard: Guard,
 }
 
@@ -132,6 +135,10 @@ struct Explanations {
     sends_forever: bool,
 }
 
+fn has_scripts(driver: Option<&SharedDriver>) -> bool {
+    driver.is_some_and(|driver| lock_driver(driver).has_scripts())
+}
+
 impl Guard {
     fn find_reason_to_stop(&mut self, sim: &Simulation<'_>) -> Option<Problem> {
         let sent_bytes = self.state.lock().run().sent_bytes;
@@ -160,6 +167,7 @@ impl SingleRun<'_> {
 
     fn run_steps(&self, mut observer: Option<&mut dyn Observer>) -> RunResult {
         let start = self.begin();
+        let driver = start.driver.clone();
         let mut held =
             if observer.is_some() { HeldEvents::new(&start.setup.members) } else { HeldEvents::default() };
         let (mut sim, mut run) = self.simulate(start, reborrow(&mut observer), held.as_observer());
@@ -190,6 +198,11 @@ impl SingleRun<'_> {
         let secrets = run.state.lock().run().secrets.clone();
         let mut summary = self.explain(summary, run, explanations);
         secrets.mask_logs(&mut summary.programs);
+        if let Some(driver) = driver
+            && summary.verdict == Verdict::Fail
+        {
+            summary.programs.anchors = lock_driver(&driver).to_log().list_anchors(&summary.faults);
+        }
         recovery.extend_run(&mut summary, held, reborrow(&mut observer));
         if let Some(hang) = &summary.programs.hang {
             hang.waits.iter().for_each(|wait| observer.see(hang.observed_at, &wait.as_event()));
@@ -260,7 +273,8 @@ impl SingleRun<'_> {
         let mut run = RunState::new(system, judge, &setup, self.spawn_mode, self.extras.log.cloned());
         run.inspection = pool.replace_inspection(None);
         run.baseline = self.extras.baseline.cloned().unwrap_or_default();
-        if reactor.is_some() || steering.driver.is_some() {
+        let driver = steering.driver.or_else(|| self.new_step_recorder());
+        if reactor.is_some() || has_scripts(driver.as_ref()) {
             run.expect_delays();
         }
         if let Some(error) = preparation_error.flatten() {
@@ -275,7 +289,13 @@ impl SingleRun<'_> {
 
         let storm_limit = MessageStormLimit::new(setup.members.present_count());
         let guard = Guard { state: setup.config.clone(), boot_problem, cancellation, storm_limit };
-        Start { setup, reactor, guard }
+        Start { setup, reactor, driver, guard }
+    }
+
+    /// Returns a driver without scripts if the run is one of a system file, whose failures remember their steps.
+    fn new_step_recorder(&self) -> Option<SharedDriver> {
+        self.scenario.system.as_ref()?;
+        Some(to_driver(self.scenario, Vec::new(), Clients::Programs, None).with_log().into_shared())
     }
 
     /// Runs the load, the faults and the final requests. The returned simulation can go on, and then reports to `next_observer`.
@@ -285,7 +305,7 @@ impl SingleRun<'_> {
         mut observer: Option<&mut dyn Observer>,
         next_observer: Option<&'n mut dyn Observer>,
     ) -> (Simulation<'n>, Simulated) {
-        let Start { setup, reactor, mut guard } = start;
+        let Start { setup, reactor, driver, mut guard } = start;
         let Setup { storm_end, end: settled, .. } = setup;
         let scenario = self.scenario;
         let state = setup.config.clone();
@@ -298,9 +318,8 @@ impl SingleRun<'_> {
         let mut traffic = scenario
             .measures_bytes()
             .then(|| Traffic::new(scenario.nodes, setup.network.regions.clone(), None));
-        let driver = self.extras.steering.and_then(|steering| steering.driver.clone());
-        let mut fault_feed =
-            (reactor.is_some() || driver.is_some()).then_some(FaultFeed { state: &state, planned_count });
+        let mut fault_feed = (reactor.is_some() || has_scripts(driver.as_ref()))
+            .then_some(FaultFeed { state: &state, planned_count });
         let mut inspection_feed = state.lock().run().inspection.is_some().then_some(InspectionFeed(&state));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         let mut observers = MultiObserver(vec![&mut recorder]);

@@ -184,14 +184,16 @@ impl TracedProcess {
         let to_delay =
             |deadline: u64| Span::from_nanos(deadline.saturating_sub(program_time).clamp(1, next_change));
         let wake_up = self.tracer.first_deadline().map(to_delay);
-        let StepEvents { packets, caveats, child_exits, stalls } = self.tracer.take_events();
+        let StepEvents { packets, caveats, child_exits, stalls, separation_count } =
+            self.tracer.take_events();
         python_sources::note_compilation(&self.tracer);
         let lines = self.take_lines()?;
         if !lines.is_empty() || !packets.is_empty() {
             self.loop_watch.note_output();
         }
         // The end of a stall is no sign of polling.
-        self.wakeups_in_window = self.wakeups_in_window.saturating_sub(stalls.len() as u32);
+        self.wakeups_in_window =
+            self.wakeups_in_window.saturating_sub(stalls.len() as u32 + separation_count);
         Ok(TracedOutput { lines, packets, wake_up, caveats, child_exits, stalls })
     }
 

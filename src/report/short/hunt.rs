@@ -200,6 +200,9 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
     let mut rows = Vec::from_iter((!faults.is_empty()).then(|| Row::text("tried", &tried)));
     rows.extend(list_steps(reach));
+    if let Some(count) = result.count_runs_for_steps() {
+        rows.push(Row::text("", &format!("all steps of requests and timers need about {count} runs")));
+    }
     let others = [
         ("no effect", (!idle.is_empty() && result.failures.is_empty()).then_some(idle)),
         ("reached", (!reached.is_empty()).then_some(reached)),
@@ -207,9 +210,20 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         ("no verdict", unknown),
         ("not compared", describe_untested_runs(result)),
         ("each run", result.settings.as_ref().map(|settings| describe_settings(settings, reach))),
+        ("not tried", describe_untried(result)),
     ];
     rows.extend(others.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))));
     rows
+}
+
+/// Says what a hunt that passes has left out. Entries with the same reason share it.
+fn describe_untried(result: &HuntResult) -> Option<String> {
+    let mut by_reason: IndexMap<&str, Vec<&str>> = IndexMap::default();
+    for entry in &result.not_tried {
+        by_reason.entry(&entry.why).or_default().push(&entry.what);
+    }
+    let facts = by_reason.iter().map(|(why, names)| printable(&format!("{} ({why})", names.join(", "))));
+    (result.verdict() == Verdict::Pass && !by_reason.is_empty()).then(|| join_facts(facts))
 }
 
 /// Says how many runs count for a failure that names its cause, although they only have its symptom.
@@ -287,7 +301,7 @@ pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<St
 }
 
 fn describe_settings(settings: &Calibrated, reach: &Reach) -> String {
-    let Calibrated { pace, unit_ns, time_limit_ns, time_limits_ns, rate, stress } = settings;
+    let Calibrated { pace, unit_ns, time_limit_ns, time_limits_ns, rate, stress, .. } = settings;
     let load = if reach.requests > 0 { format!(", {rate} requests/s") } else { String::new() };
     let format = |nanos: u64| format_span(Span::from_nanos(nanos));
     let cause = match (pace.failover_ns, pace.restart_ns) {

@@ -57,7 +57,9 @@ const ALTERNATIVES: [(&str, &str); 26] = [
 const OTHERS: [&str; 19] = [
     r#"{ "protocol": { "requests": {} }, "workload": { "requests": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
          "tested_program": { "system": "." }, "nemesis": { "kinds": ["action", "reactive", "crash"] },
-         "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "checks": ["sums"], "vary": { "SYNC": [0, 1] },
+         "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "strict_disk": true, "separate_changes": true,
+             "anchors": [{ "fault": "1s", "task": "add", "repetition": 1, "step": "db begins a sync", "number": 1, "node": "n0", "delay": "1ns" }],
+             "checks": ["sums"], "vary": { "SYNC": [0, 1] },
                      "settings": { "SYNC": 1 }, "final_requests": [], "load_arguments": [0, 1], "failure": "",
                      "served": [], "limits": { "settle": "1s" } },
          "faults": [{ "at": "1s", "fault": { "action": { "name": "compact", "nodes": ["n0"] } } },

@@ -1,6 +1,5 @@
 //! What the evidence of a failing run says about the parts of its scenario that matter.
 
-use super::activity::Activity;
 use super::record::RunRecord;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -8,6 +7,8 @@ use crate::base::value::Value;
 use crate::run::{Protocol, Summary};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::aimed_faults::AimedHit;
+use crate::sim::fault::Fault;
+use crate::sim::script::AnchoredFault;
 use crate::workload::Verdict;
 use crate::workload::problem_kind::ProblemKind;
 
@@ -29,16 +30,23 @@ pub(super) struct Clues {
     pub(super) aimed_hits: Vec<AimedHit>,
     /// It is empty unless the nodes are external programs.
     pub(super) record: RunRecord,
-    /// What the nodes did in the last candidate without faults.
-    pub(super) probe: Option<Activity>,
+    /// The steps that the faults of a system have hit. Their requests are indices in the scenario.
+    pub(super) anchors: Vec<AnchoredFault>,
+    /// The faults of the run, if its scenario had anchors in place of some times.
+    pub(super) played_faults: Option<Vec<Fault>>,
 }
 
 impl Clues {
     /// Reads the evidence of a run. `position` returns where the scenario lists the operation with an index of that run, if it does.
     pub(super) fn from_run(summary: &Summary, position: impl Fn(usize) -> Option<usize>) -> Clues {
         let aimed_hits = summary.aimed_hits.clone();
+        let to_listed = |anchor: &AnchoredFault| AnchoredFault {
+            request: anchor.request.and_then(&position),
+            ..anchor.clone()
+        };
+        let anchors = summary.programs.anchors.iter().map(to_listed).collect();
         let Some(evidence) = summary.evidence().filter(|_| summary.verdict == Verdict::Fail) else {
-            return Clues { aimed_hits, ..Clues::default() };
+            return Clues { aimed_hits, anchors, ..Clues::default() };
         };
         let cited = &evidence.operations;
         let listed = cited.iter().filter(|operation| !operation.is_final);
@@ -63,7 +71,8 @@ impl Clues {
             has_citations: !cited.is_empty(),
             aimed_hits,
             record: RunRecord::default(),
-            probe: None,
+            anchors,
+            played_faults: None,
         }
     }
 
@@ -92,7 +101,7 @@ impl Clues {
     pub(super) fn predict(&self, scenario: &Scenario, smaller: &Scenario) -> Clues {
         let [before, after] = [scenario, smaller].map(|it| it.operations.as_deref().unwrap_or_default());
         if before.len() == after.len() {
-            return self.clone();
+            return Clues { played_faults: None, ..self.clone() };
         }
         let is_same = |a: &ExplicitOperation, b: &ExplicitOperation| {
             (a.at, a.client, a.node) == (b.at, b.client, b.node) && a.request == b.request
@@ -105,7 +114,19 @@ impl Clues {
                 kept.push(index);
             }
         }
+        let to_kept = |anchor: &AnchoredFault| AnchoredFault {
+            request: kept.iter().position(|index| Some(*index) == anchor.request),
+            ..anchor.clone()
+        };
+        let anchors = self.anchors.iter().map(to_kept).collect();
         let record = self.record.select(kept.into_iter());
-        Clues { operations, operations_of_keys: Vec::new(), record, ..self.clone() }
+        Clues {
+            operations,
+            operations_of_keys: Vec::new(),
+            record,
+            anchors,
+            played_faults: None,
+            ..self.clone()
+        }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::clues::Clues;
-use super::episode::{Episode, Extent};
+use super::episode::{Extent, to_episode};
 use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
@@ -21,12 +21,8 @@ const MIN_STEPS_TO_GUESS: usize = 12;
 pub(super) enum Cut {
     /// Lets each aimed fault begin just before what it hit, so that the syncs of earlier requests no longer count.
     Aims,
-    /// Keeps only an [`Episode`].
+    /// Keeps only an [episode](to_episode).
     Episode(Extent),
-    /// The same without its faults. It is expected to pass, and to show the steps of the requests.
-    Probe(Extent),
-    /// Keeps only an episode, with its faults at the step of the probe that has this rank by similarity.
-    AimedEpisode(Extent, usize),
     /// Keeps only the cited requests, and ends the storm after them.
     CitedAndShort,
     /// Keeps only the cited requests, with the whole storm.
@@ -60,29 +56,14 @@ impl Cut {
             None => scenario,
         };
         // Where many requests remain, new times would change the order of those that are sent at one instant.
-        let keeps_few = matches!(
-            self,
-            Cut::CitedAndShort
-                | Cut::Cited
-                | Cut::NearFaults(_)
-                | Cut::Episode(_)
-                | Cut::Probe(_)
-                | Cut::AimedEpisode(..)
-        );
+        let keeps_few =
+            matches!(self, Cut::CitedAndShort | Cut::Cited | Cut::NearFaults(_) | Cut::Episode(_));
         let retimed = keeps_few.then(|| as_sent(scenario, clues));
         let (start, scenario) = (load_start(scenario), retimed.as_ref().unwrap_or(scenario));
         let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
         let cut = match self {
             Cut::Aims => return with_exact_aims(scenario, clues),
-            Cut::Episode(extent) => Episode::find(scenario, clues, extent)?.to_candidate(),
-            Cut::Probe(extent) => {
-                // Unless the episode is smaller, there is nothing to aim.
-                Cut::Episode(extent).apply(scenario, clues)?;
-                Episode::find(scenario, clues, extent)?.to_probe()?
-            }
-            Cut::AimedEpisode(extent, rank) => {
-                Episode::find(scenario, clues, extent)?.to_aimed_candidate(clues, rank)?
-            }
+            Cut::Episode(extent) => to_episode(scenario, clues, extent)?,
             Cut::CitedAndShort | Cut::Cited if !clues.has_citations => return None,
             _ if self.is_guess() && step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
             Cut::CitedAndShort if clues.certain_at.is_none() => {

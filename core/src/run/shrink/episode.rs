@@ -1,15 +1,12 @@
 //! The first candidates for the failure of a system: the cited requests alone, with the faults that hit them.
 //!
-//! Every run of a system pays for its boot, so a budget holds few. If the episode does not fail by itself, a run of it without faults shows
-//! [where its fault belongs now](super::activity).
+//! Every run of a system pays for its boot, so a budget holds few. The faults [keep their steps](super::aims).
 
 use std::collections::BTreeSet;
 
-use super::activity::Moment;
+use super::aims::with_anchors;
 use super::clues::Clues;
-use super::lists::targets_mut;
-use super::times::{cut_at, end_of, load_start, map_times, round_up, set_storm_end};
-use crate::base::id::{NodeId, NodeSet};
+use super::times::{cut_at, end_of, load_start, map_times, round_up};
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::{ExplicitOperation, Scenario};
@@ -32,118 +29,75 @@ pub(super) enum Extent {
     Wide,
 }
 
-/// The part of a scenario that probably causes its failure, at its original times.
-pub(super) struct Episode {
-    scenario: Scenario,
-    /// When the first suspected request was sent.
-    suspect_at: Time,
-    /// The time by which candidates are moved towards the start of the run.
-    shift: Span,
-    extent: Extent,
+/// Returns the part of a scenario that probably causes its failure, at the start of a run.
+///
+/// Returns `None` if the scenario has no system, or no request is suspected. Its requests must have the times at
+/// which they were sent.
+pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Scenario> {
+    if scenario.system.is_none() || !scenario.deviations.is_empty() {
+        return None;
+    }
+    let operations = scenario.operations.as_deref()?;
+    let mut kept = list_suspects(scenario, clues);
+    let suspect_at = kept.iter().map(|index| operations[*index].at).min()?;
+    let mut faults = select_faults(scenario, clues, &kept, suspect_at, extent);
+    kept.extend(
+        faults.iter().filter(|fault| fault.at > suspect_at).filter_map(|fault| find_hit(fault, clues)),
+    );
+    if extent == Extent::Wide {
+        kept.extend(list_sent_before(scenario, suspect_at).into_iter().take(2));
+    }
+
+    let mut operations = Vec::from_iter(kept.into_iter().map(|index| operations[index].clone()));
+    let first = operations.iter().map(|operation| operation.at).min()?;
+    let mut shift = first.since(load_start(scenario) + MARGIN);
+    for fault in &mut faults {
+        let at = fault.at.max(load_start(scenario) + shift);
+        fault.lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
+        fault.at = at;
+    }
+    if extent == Extent::Warm {
+        let client = operations.iter().find(|operation| operation.at == first)?.client;
+        for mut earlier in choose_warm_up(scenario, client, first)? {
+            shift = Span::from_nanos(shift.as_nanos().checked_sub(MARGIN.as_nanos())?);
+            earlier.at = load_start(scenario) + shift;
+            operations.insert(0, earlier);
+        }
+    }
+
+    let request_ends = operations.iter().map(|operation| operation.at + MARGIN);
+    let fault_ends = faults.iter().map(|fault| end_of(fault).unwrap_or(fault.at).max(fault.at + MARGIN));
+    let end = round_up(request_ends.chain(fault_ends).max()?, 1);
+    let episode = cut_at(&Scenario { operations: Some(operations), faults, ..scenario.clone() }, end);
+
+    let advance = |time: Time| Time::ZERO + time.since(Time::ZERO + shift);
+    let mut candidate = map_times(&with_anchors(episode, scenario, clues), advance);
+    for anchor in candidate.system.as_mut()?.anchors.iter_mut().flatten() {
+        anchor.fault = advance(anchor.fault);
+    }
+    Some(candidate)
 }
 
-impl Episode {
-    /// Returns `None` if the scenario has no system, or no request is suspected. Its requests must have the times at which they were sent.
-    pub(super) fn find(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Episode> {
-        if scenario.system.is_none() || !scenario.deviations.is_empty() {
-            return None;
-        }
-        let operations = scenario.operations.as_deref()?;
-        let mut kept = list_suspects(scenario, clues);
-        let suspect_at = kept.iter().map(|index| operations[*index].at).min()?;
-        let mut faults = select_faults(scenario, clues, &kept, suspect_at, extent);
-        if extent == Extent::Wide {
-            kept.extend(list_sent_before(scenario, suspect_at).into_iter().take(2));
-        }
-
-        let mut operations = Vec::from_iter(kept.into_iter().map(|index| operations[index].clone()));
-        let first = operations.iter().map(|operation| operation.at).min()?;
-        let mut shift = first.since(load_start(scenario) + MARGIN);
-        for fault in &mut faults {
-            let at = fault.at.max(load_start(scenario) + shift);
-            fault.lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
-            fault.at = at;
-        }
-        if extent == Extent::Warm {
-            let client = operations.iter().find(|operation| operation.at == first)?.client;
-            for mut earlier in choose_warm_up(scenario, client, first)? {
-                shift = Span::from_nanos(shift.as_nanos().checked_sub(MARGIN.as_nanos())?);
-                earlier.at = load_start(scenario) + shift;
-                operations.insert(0, earlier);
-            }
-        }
-
-        let request_ends = operations.iter().map(|operation| operation.at + MARGIN);
-        let fault_ends = faults.iter().map(|fault| end_of(fault).unwrap_or(fault.at + MARGIN));
-        let end = round_up(request_ends.chain(fault_ends).max()?, 1);
-        let scenario = cut_at(&Scenario { operations: Some(operations), faults, ..scenario.clone() }, end);
-        Some(Episode { scenario, suspect_at, shift, extent })
-    }
-
-    /// Returns the episode at the start of a run.
-    pub(super) fn to_candidate(&self) -> Scenario {
-        map_times(&self.scenario, |time| self.advance(time))
-    }
-
-    /// Returns the candidate without faults, or `None` if it has no fault that could be aimed again.
-    pub(super) fn to_probe(&self) -> Option<Scenario> {
-        self.find_trigger()?;
-        Some(Scenario { faults: Vec::new(), ..self.to_candidate() })
-    }
-
-    /// Returns the candidate with its faults at the same step of the probe's run. `rank` is the number of more similar steps to skip.
-    /// A narrow episode keeps only the first fault that hit its requests.
-    pub(super) fn to_aimed_candidate(&self, clues: &Clues, rank: usize) -> Option<Scenario> {
-        let mut trigger = self.find_trigger()?.clone();
-        let activity = clues.record.activity.as_ref()?;
-        let targets = targets_mut(&mut trigger.fault);
-        let is_target = |node| targets.first().is_none_or(|nodes| nodes.contains(node));
-        let old = Moment { at: trigger.at, node: activity.find_last_active(trigger.at, is_target)? };
-        let role = self.scenario.system.as_ref()?.roles.values().find(|nodes| nodes.contains(old.node))?;
-        let similar = activity.list_similar(self.suspect_at, old, clues.probe.as_ref()?, role);
-        let new = similar.into_iter().filter(|moment| moment.at > self.advance(self.suspect_at)).nth(rank)?;
-
-        let mut candidate = self.to_candidate();
-        let old_at = self.advance(old.at);
-        // The probe had no faults, so an earlier one would change the path of the request again.
-        candidate
-            .faults
-            .retain(|fault| fault.at == old_at || (self.extent == Extent::Wide && fault.at > old_at));
-        let follow = |time: Time| if time < old_at { time } else { new.at + time.since(old_at) };
-        let mut end = new.at + MARGIN;
-        for operation in candidate.operations.iter_mut().flatten() {
-            operation.at = follow(operation.at);
-            end = end.max(operation.at + MARGIN);
-        }
-        for fault in &mut candidate.faults {
-            fault.at = follow(fault.at);
-            end = end.max(end_of(fault).unwrap_or(fault.at + MARGIN));
-            swap_nodes(&mut fault.fault, old.node, new.node);
-        }
-        set_storm_end(&mut candidate, round_up(end, 1));
-        Some(candidate)
-    }
-
-    /// Returns the first fault that begins after a suspected request.
-    fn find_trigger(&self) -> Option<&Fault> {
-        self.scenario.faults.iter().filter(|fault| fault.at > self.suspect_at).min_by_key(|fault| fault.at)
-    }
-
-    fn advance(&self, time: Time) -> Time {
-        Time::ZERO + time.since(Time::ZERO + self.shift)
-    }
+/// Returns the index of the request whose step a fault has hit.
+fn find_hit(fault: &Fault, clues: &Clues) -> Option<usize> {
+    clues.anchors.iter().find(|anchor| anchor.fault == fault.at)?.request
 }
 
-/// Returns the indices of the cited requests. Without any, returns the last request before each of a few faults, or before the violation.
+/// Returns the indices of the cited requests. Without any, returns the request that each of a few faults has hit, or
+/// else the one that the last fault before the violation has hit.
 fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
     if !clues.operations.is_empty() {
         return clues.operations.iter().copied().collect();
     }
-    let mut moments = Vec::from_iter(clues.certain_at);
+    let find_last_sent = |time| list_sent_before(scenario, time).first().copied();
     if (1..=MAX_UNCITED_FAULTS).contains(&scenario.faults.len()) {
-        moments = scenario.faults.iter().map(|fault| fault.at).collect();
+        let to_suspect = |fault: &Fault| find_hit(fault, clues).or_else(|| find_last_sent(fault.at));
+        return scenario.faults.iter().filter_map(to_suspect).collect();
     }
-    moments.into_iter().filter_map(|at| list_sent_before(scenario, at).first().copied()).collect()
+
+    let Some(certain_at) = clues.certain_at else { return BTreeSet::new() };
+    let last = scenario.faults.iter().filter(|fault| fault.at <= certain_at).max_by_key(|fault| fault.at);
+    BTreeSet::from_iter(last.and_then(|fault| find_hit(fault, clues)).or_else(|| find_last_sent(certain_at)))
 }
 
 /// Returns the indices of the requests before this time, the latest first.
@@ -192,14 +146,4 @@ fn select_faults(
         }));
     }
     selected.into_iter().cloned().collect()
-}
-
-fn swap_nodes(fault: &mut FaultKind, one: NodeId, other: NodeId) {
-    for nodes in targets_mut(fault) {
-        if nodes.contains(one) != nodes.contains(other) {
-            let members = BTreeSet::from_iter(nodes.iter());
-            *nodes =
-                NodeSet::from_nodes(members.symmetric_difference(&BTreeSet::from([one, other])).copied());
-        }
-    }
 }

@@ -1,10 +1,7 @@
-//! Records what the shrinker needs of the run of a program: the fate of each request, the rare file operations, and the steps of
-//! the nodes of a system.
+//! Records what the shrinker needs of the run of a program: the fate of each request, and the rare file operations.
 
-use super::activity::Activity;
 use super::landmarks::Landmarks;
 use crate::base::time::Time;
-use crate::scenario::Scenario;
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -24,15 +21,9 @@ pub(in crate::run) struct RunRecord {
     /// By the index of their operation.
     fates: Vec<Option<Fate>>,
     pub(super) landmarks: Landmarks,
-    /// `None` unless the scenario has a system.
-    pub(super) activity: Option<Activity>,
 }
 
 impl RunRecord {
-    pub(in crate::run) fn new(scenario: &Scenario) -> RunRecord {
-        RunRecord { activity: scenario.system.is_some().then(Activity::default), ..RunRecord::default() }
-    }
-
     /// Returns `None` if the request was not sent, or the run was not observed.
     pub(in crate::run) fn fate_of(&self, operation: usize) -> Option<Fate> {
         *self.fates.get(operation)?
@@ -47,7 +38,7 @@ impl RunRecord {
     /// Returns the record with only these operations, numbered from 0.
     pub(super) fn select(&self, operations: impl Iterator<Item = usize>) -> RunRecord {
         let fates = operations.map(|operation| self.fate_of(operation)).collect();
-        RunRecord { fates, landmarks: self.landmarks.clone(), activity: self.activity.clone() }
+        RunRecord { fates, landmarks: self.landmarks.clone() }
     }
 }
 
@@ -57,15 +48,11 @@ impl Observer for RunRecord {
     }
 
     fn reset(&mut self) -> bool {
-        *self =
-            RunRecord { activity: self.activity.is_some().then(Activity::default), ..RunRecord::default() };
+        *self = RunRecord::default();
         true
     }
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        if let Some(activity) = &mut self.activity {
-            activity.see(now, event);
-        }
         if let TraceEvent::Response(operation, ..) | TraceEvent::TimedOut(operation, ..) = *event
             && let Some(Some(fate)) = self.fates.get_mut(operation)
         {

@@ -6,6 +6,7 @@
 
 use std::ops::ControlFlow;
 
+use super::aims::as_played;
 use super::clues::Clues;
 use super::controls::{Control, Controls, Subject, has_faults};
 use super::position::SearchPosition;
@@ -299,6 +300,7 @@ impl SearchState<'_> {
     fn decide(&mut self, key: u64, outcome: Option<Failed>) {
         let candidate = self.shrinker.candidate().expect("there is a candidate");
         let failed = outcome.filter(|failed| {
+            let candidate = &as_played(candidate, &failed.clues);
             let subject = Subject {
                 scenario: candidate,
                 lost_after_wipes: failed.lost_after_wipes.as_deref(),
@@ -317,9 +319,6 @@ impl SearchState<'_> {
             self.streak = Streak { is_accepting: failed.is_some(), length };
         }
         let Some(Failed { clues, lost_after_wipes }) = failed else {
-            if let Some(probe) = self.trials.find_probe(key) {
-                self.shrinker.clues.probe = Some(probe);
-            }
             return self.shrinker.reject();
         };
         let clues = clues.with_keys(self.search.protocol, candidate);

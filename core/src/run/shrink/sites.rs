@@ -123,6 +123,9 @@ impl Setting {
             Setting::ClusterShape => match &scenario.system {
                 None => return shrink_cluster_shape(scenario),
                 Some(system) => {
+                    if system.strict_disk {
+                        propose(&|copy| copy.system.get_or_insert_default().strict_disk = false);
+                    }
                     for (name, values) in &system.vary {
                         if let Some(first) =
                             values.first().filter(|first| system.settings.get(name) != Some(first))

@@ -18,7 +18,7 @@ pub(super) fn load_start(scenario: &Scenario) -> Time {
 }
 
 /// Returns the end of the storm, or `None` if the settings of the workload have no `time_limit`.
-pub(super) fn storm_end(scenario: &Scenario) -> Option<Time> {
+pub(in crate::run) fn storm_end(scenario: &Scenario) -> Option<Time> {
     let config = Document::parse("the workload", &scenario.workload.config.0).ok()?;
     Some(load_start(scenario) + config.get::<Span>("time_limit")?.ok()?)
 }

@@ -1,9 +1,8 @@
 //! Runs the candidates of a search, and remembers what each has shown, so that none is run twice.
 
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
-use super::activity::Activity;
 use super::clues::Clues;
 use super::controls::has_faults;
 use super::reason::{Symptom, lost_after_wipes};
@@ -61,8 +60,6 @@ pub(super) struct CandidateRunner<'a> {
     is_connected: bool,
     /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to settle.
     short_settle: Option<Span>,
-    /// What the nodes of a system did in each candidate without faults, by its key.
-    probes: Arc<Mutex<IndexMap<u64, Activity>>>,
 }
 
 impl<'a> Trials<'a> {
@@ -98,7 +95,6 @@ impl<'a> Trials<'a> {
             required_failures,
             is_connected: is_connected(failing),
             short_settle,
-            probes: Arc::default(),
         };
         Trials { runner, outcomes: IndexMap::default() }
     }
@@ -117,11 +113,6 @@ impl<'a> Trials<'a> {
     /// Returns the outcome of a candidate, or `None` if it has not been tried.
     pub(super) fn outcome(&self, key: u64) -> Option<Option<&Failed>> {
         self.outcomes.get(&key).map(Option::as_ref)
-    }
-
-    /// Returns what the nodes of a system did in a candidate without faults.
-    pub(super) fn find_probe(&self, key: u64) -> Option<Activity> {
-        lock(&self.runner.probes).get(&key).cloned()
     }
 
     /// Runs the candidates in parallel. Each comes with its key.
@@ -151,26 +142,18 @@ impl CandidateRunner<'_> {
         let shortened = self.short_settle.map(|settle| Scenario { settle, ..candidate.clone() });
         let mut failed = None;
         for _ in 0..self.required_failures {
-            let (summary, record) =
-                self.symptom.run_with_record(self.protocol, shortened.as_ref().unwrap_or(candidate));
+            let (summary, clues) =
+                self.symptom.run_with_clues(self.protocol, shortened.as_ref().unwrap_or(candidate));
             if is_interrupted(&summary) || has_abandoned_run() {
                 return None;
             }
             if shortened.is_none() && !has_faults(candidate) {
                 lock(self.fault_free).insert(key, self.symptom.is_absent_from(candidate, &summary));
             }
-            if candidate.faults.is_empty()
-                && let Some(activity) = &record.activity
-            {
-                lock(&self.probes).insert(key, activity.clone());
-            }
             let has_settled_enough = shortened.is_none() || is_independent_of_settling(&summary);
             if !has_settled_enough || !self.symptom.is_shown_by(candidate, &summary) {
                 return Some(None);
             }
-            let count = candidate.operations.as_ref().map_or(0, Vec::len);
-            let clues =
-                Clues::from_run(&summary, |index| (index < count).then_some(index)).with_record(record);
             failed = Some(Failed { clues, lost_after_wipes: lost_after_wipes(&summary) });
         }
         Some(failed)

@@ -8,12 +8,12 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{Members, NodeId, NodeSet, abbreviate_nodes};
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
-use crate::node::ErrorCode;
 use crate::run::shrink::dead_links;
 use crate::run::warnings::{WarningKind, WarningTopic};
 use crate::scenario::Scenario;
 use crate::sim::fault::FaultKind;
 use crate::sim::network::Override;
+pub use crate::sim::outcomes::describes_state;
 use crate::workload::fault_period::CutLinks as _;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{
@@ -202,11 +202,6 @@ pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
     summary.problems.clear();
     Some((warning, WarningKind::of(&Excuse::Refusal)))
-}
-
-/// Returns whether an error is an answer in its own right, such as "the key does not exist".
-pub fn describes_state(code: ErrorCode) -> bool {
-    [ErrorCode::KeyDoesNotExist, ErrorCode::KeyAlreadyExists, ErrorCode::PreconditionFailed].contains(&code)
 }
 
 /// The faults that are still in effect when the final requests are sent.

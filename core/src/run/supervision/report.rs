@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rumormill_node::internal::NodeLabels;
 
+use super::Recipe;
 use super::SupervisedRun;
 use super::input::Repeater;
 use super::watchdog::LIMIT_VARIABLE;
@@ -104,7 +105,7 @@ pub(super) fn end_process(
     }
 
     let _labels = NodeLabels::show(run.labels.clone());
-    let recipe = lock(&run.recipe).clone();
+    let recipe = lock(&run.recipe).clone().map(Recipe::with_fired_faults);
     let timeout = if symptom == Symptom::Memory { URGENT_INPUT_TIMEOUT } else { INPUT_TIMEOUT };
     let input = recipe.clone().and_then(|recipe| repeater.describe_input(recipe, call, timeout));
 

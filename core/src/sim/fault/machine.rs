@@ -38,6 +38,23 @@ pub struct FullDisk {
     /// The space that is left on each disk, rounded down to blocks of 4 KiB. Without this key, none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub free: Option<ByteSize>,
+    /// Lets each write fail that makes a file longer, as it does if the file happens to end with its block.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub refuses_appends: bool,
+}
+
+impl FullDisk {
+    /// Returns the fault with which no file of these nodes can grow.
+    pub fn without_appends(nodes: NodeSet) -> FullDisk {
+        FullDisk { nodes, free: None, refuses_appends: true }
+    }
+}
+
+impl ClockStep {
+    /// Returns the step of the clocks of these nodes right after this many reads.
+    pub fn between_reads(nodes: NodeSet, by: Offset, read_count: u32) -> ClockStep {
+        ClockStep { nodes, on: Hosts::Nodes, by, after_reads: Some(read_count) }
+    }
 }
 
 /// A name server that answers late, with an error, or both.

@@ -6,42 +6,7 @@ use super::{FaultKind, NemesisKind};
 impl NemesisKind {
     /// Returns the name that scenario files and `--nemesis` use, such as "crash-all".
     pub(crate) fn name(self) -> &'static str {
-        match self {
-            NemesisKind::Partition => "partition",
-            NemesisKind::Crash => "crash",
-            NemesisKind::Wipe => "wipe",
-            NemesisKind::Pause => "pause",
-            NemesisKind::Flaky => "flaky",
-            NemesisKind::Slow => "slow",
-            NemesisKind::Skew => "skew",
-            NemesisKind::Kill => "kill",
-            NemesisKind::Suspend => "suspend",
-            NemesisKind::Churn => "churn",
-            NemesisKind::Disk => "disk",
-            NemesisKind::Swarm => "swarm",
-            NemesisKind::CrashAll => "crash-all",
-            NemesisKind::KillAll => "kill-all",
-            NemesisKind::CrashInSync => "crash-in-sync",
-            NemesisKind::KillInSync => "kill-in-sync",
-            NemesisKind::SlowSync => "slow-sync",
-            NemesisKind::Stall => "stall",
-            NemesisKind::CrashInStall => "crash-in-stall",
-            NemesisKind::KillInStall => "kill-in-stall",
-            NemesisKind::PauseClients => "pause-clients",
-            NemesisKind::Action => "action",
-            NemesisKind::Reactive => "reactive",
-            NemesisKind::Reset => "reset",
-            NemesisKind::Split => "split",
-            NemesisKind::Stop => "stop",
-            NemesisKind::ClockStep => "clock-step",
-            NemesisKind::OneClient => "one-client",
-            NemesisKind::LongOutage => "long-outage",
-            NemesisKind::FullDisk => "full-disk",
-            NemesisKind::Lookups => "lookups",
-            NemesisKind::NewAddress => "new-address",
-            NemesisKind::SilentDrop => "silent-drop",
-            NemesisKind::KillChild => "kill-child",
-        }
+        super::table::KindRow::of(self).name
     }
 }
 

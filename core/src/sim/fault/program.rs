@@ -3,6 +3,7 @@
 //! Other modules match them all with [`program_fault`], and ask this one. So a new kind needs no change there.
 
 use super::machine::{ClockStep, Hosts};
+use super::table::KindRow;
 use super::{FaultKind, NemesisKind};
 use crate::base::id::NodeSet;
 
@@ -75,19 +76,19 @@ pub struct ProgramFault<'a> {
 impl ProgramFault<'_> {
     /// Returns the facts about a fault, or `None` if it does not match [`program_fault`].
     pub fn find(fault: &FaultKind) -> Option<ProgramFault<'_>> {
-        use FaultTiming::{Once, Outage, Period};
-        let row = |key, kind, nodes, timing| Some(ProgramFault { key, kind, nodes, timing });
+        let KindRow { kind, timing, .. } = *KindRow::of_fault(fault);
+        let row = |key, nodes| Some(ProgramFault { key, kind, nodes, timing });
         match fault {
-            FaultKind::Reset(tcp) => row("reset", NemesisKind::Reset, &tcp.nodes, Once),
-            FaultKind::Split(tcp) => row("split", NemesisKind::Split, &tcp.nodes, Period),
-            FaultKind::Stop(stop) => row("stop", NemesisKind::Stop, &stop.nodes, Outage),
-            FaultKind::ClockStep(step) => row("clock_step", NemesisKind::ClockStep, &step.nodes, Period),
-            FaultKind::FullDisk(full) => row("full_disk", NemesisKind::FullDisk, &full.nodes, Period),
-            FaultKind::Lookups(bad) => row("lookups", NemesisKind::Lookups, &bad.nodes, Period),
-            FaultKind::NewAddress(new) => row("new_address", NemesisKind::NewAddress, &new.nodes, Outage),
-            FaultKind::SilentDrop(tcp) => row("silent_drop", NemesisKind::SilentDrop, &tcp.nodes, Once),
-            FaultKind::KillChild(kill) => row("kill_child", NemesisKind::KillChild, &kill.nodes, Once),
-            FaultKind::OneClient(one) => row("one_client", NemesisKind::OneClient, &one.nodes, Period),
+            FaultKind::Reset(tcp) => row("reset", &tcp.nodes),
+            FaultKind::Split(tcp) => row("split", &tcp.nodes),
+            FaultKind::Stop(stop) => row("stop", &stop.nodes),
+            FaultKind::ClockStep(step) => row("clock_step", &step.nodes),
+            FaultKind::FullDisk(full) => row("full_disk", &full.nodes),
+            FaultKind::Lookups(bad) => row("lookups", &bad.nodes),
+            FaultKind::NewAddress(new) => row("new_address", &new.nodes),
+            FaultKind::SilentDrop(tcp) => row("silent_drop", &tcp.nodes),
+            FaultKind::KillChild(kill) => row("kill_child", &kill.nodes),
+            FaultKind::OneClient(one) => row("one_client", &one.nodes),
             FaultKind::Partition(_)
             | FaultKind::Cut { .. }
             | FaultKind::Hold { .. }
@@ -123,28 +124,12 @@ impl FaultTiming {
 }
 
 impl FaultNeed {
-    /// Returns what the faults of a kind need, if they are faults of programs.
-    pub(crate) fn of_kind(kind: NemesisKind) -> Option<FaultNeed> {
-        use NemesisKind::*;
-        match kind {
-            Reset | Split | SilentDrop | Lookups | NewAddress => Some(FaultNeed::Sockets),
-            Stop => Some(FaultNeed::Server),
-            ClockStep => Some(FaultNeed::VirtualTime),
-            FullDisk => Some(FaultNeed::Disk),
-            KillChild => Some(FaultNeed::Tracer),
-            OneClient => Some(FaultNeed::Clients),
-            Partition | Crash | Wipe | Pause | Flaky | Slow | Skew | Kill | Suspend | Churn | Disk
-            | Swarm | Reactive | CrashAll | KillAll | CrashInSync | KillInSync | SlowSync | Stall
-            | CrashInStall | KillInStall | PauseClients | Action | LongOutage => None,
-        }
-    }
-
     /// Returns what a fault needs, if it is one of programs.
     pub(crate) fn of(fault: &FaultKind) -> Option<FaultNeed> {
         match fault {
             FaultKind::ClockStep(ClockStep { on: Hosts::Clients, .. }) => Some(FaultNeed::Clients),
             FaultKind::Lookups(bad) if bad.on == Hosts::Clients => Some(FaultNeed::Clients),
-            _ => FaultNeed::of_kind(ProgramFault::find(fault)?.kind),
+            _ => KindRow::of_fault(fault).need,
         }
     }
 

@@ -4,6 +4,7 @@
 
 use super::long_outage::{MIN_LONG_OUTAGE_WINDOW, draw_long_outage};
 use super::nemesis::{draw_kind, draw_targets};
+use super::table::{Drawn, KindRow};
 use super::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::base::hash::IndexSet;
 use crate::base::id::Members;
@@ -13,35 +14,7 @@ use crate::base::time::{Span, Time};
 use crate::sim::network::Profile;
 use crate::sim::reactive::rules::Effect;
 
-/// The kinds of faults that are drawn if none is named, as far as they apply to the nodes. Seeds shuffle this list, so new kinds go last.
-pub const DEFAULT_KINDS: [NemesisKind; 21] = {
-    use NemesisKind::*;
-    [
-        Partition,
-        Crash,
-        Pause,
-        Flaky,
-        Slow,
-        Skew,
-        Kill,
-        CrashAll,
-        KillAll,
-        CrashInSync,
-        KillInSync,
-        SlowSync,
-        Stall,
-        KillInStall,
-        PauseClients,
-        Action,
-        Reset,
-        Split,
-        Stop,
-        OneClient,
-        LongOutage,
-    ]
-};
-
-/// Number of these kinds that a scenario draws by itself, which does not know what its nodes are.
+/// Number of the default kinds that a scenario draws by itself, which does not know what its nodes are.
 const BASIC_KIND_COUNT: usize = 5;
 
 /// Approximate maximum number of faults of one kind in a run, unless the scenario sets `max_faults`. It is enforced through a lower bound on the mean gap between faults.
@@ -60,10 +33,14 @@ fn to_fault_window(storm_length: Span) -> Span {
 
 impl Nemesis {
     /// Returns the kinds that "swarm" and "reactive" choose from.
-    fn kinds_to_mix(&self) -> Vec<NemesisKind> {
+    pub(crate) fn kinds_to_mix(&self) -> Vec<NemesisKind> {
         let mut kinds = self.kinds.clone();
         kinds.retain(|kind| !matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive));
-        if kinds.is_empty() { DEFAULT_KINDS[..BASIC_KIND_COUNT].to_vec() } else { kinds }
+        if kinds.is_empty() {
+            KindRow::list_kinds(Drawn::ByDefault)[..BASIC_KIND_COUNT].to_vec()
+        } else {
+            kinds
+        }
     }
 
     pub(crate) fn is_reactive(&self) -> bool {

@@ -86,7 +86,12 @@ pub(super) struct Rule {
 }
 
 /// Draws a time from `unit >> max_halvings` to `unit >> min_halvings`, about uniformly on a logarithmic scale.
-pub(super) fn draw_share(unit: Span, min_halvings: u64, max_halvings: u64, stream: &mut Stream) -> Span {
+pub(in crate::sim) fn draw_share(
+    unit: Span,
+    min_halvings: u64,
+    max_halvings: u64,
+    stream: &mut Stream,
+) -> Span {
     let longest = unit.as_nanos() >> (min_halvings + stream.below(max_halvings - min_halvings));
     Span::from_nanos(longest - stream.below(longest / 2 + 1))
 }

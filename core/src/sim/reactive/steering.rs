@@ -1,38 +1,16 @@
-//! What a search may add to a run of programs besides its scenario: a limit on restarts, and a driver of faults and requests.
+//! What a search may add to a run besides its scenario: a limit on restarts, and scripts.
 //!
-//! The faults that result are plain ones. A scenario that lists them, and the times of the requests, has the same run without any steering.
+//! The faults that result are plain ones. A scenario that lists them has the same run without any steering.
 
-use std::sync::{Arc, Mutex};
-
-use crate::base::time::Time;
-use crate::sim::TraceEvent;
-use crate::sim::fault::{Fault, FaultKind};
-
-/// Chooses the faults of a run, and the times of its requests, from its events.
-pub trait FaultDriver: Send {
-    /// Called for each event, in order.
-    fn see(&mut self, now: Time, event: &TraceEvent<'_>);
-
-    /// Returns when [`act`](FaultDriver::act) is due, or [`Time::MAX`]. That must be later than the last event.
-    fn due(&self) -> Time;
-
-    /// Does what is due, and returns the fault that begins now, if any.
-    fn act(&mut self, now: Time) -> Option<Fault>;
-
-    /// Returns the time before which client programs get no request. If it moves back, it must stay later than the last event.
-    fn requests_wait_until(&self) -> Time;
-}
-
-/// A driver whose owner reads its results after the run.
-pub type SharedDriver = Arc<Mutex<dyn FaultDriver>>;
+use crate::sim::fault::FaultKind;
+use crate::sim::script::driver::SharedDriver;
 
 /// The additions to one run.
-#[derive(Clone, Default)]
-#[expect(missing_debug_implementations, reason = "a driver need not implement Debug")]
+#[derive(Clone, Debug, Default)]
 pub struct Steering {
     /// The number of restarts after which the nemesis "reactive" goes on with its other faults only.
     pub max_restarts: Option<u32>,
-    /// It takes the place of the nemesis "reactive".
+    /// What plays the scripts of the run, and finds its steps.
     pub driver: Option<SharedDriver>,
 }
 

@@ -76,6 +76,8 @@ pub(crate) struct Disk {
     pub(super) syncs: Syncs,
     /// The operations of which the simulator has not been told.
     pub(super) operations: Vec<Operation>,
+    /// Whether one of them has changed a file, and no thread has waited for that reason since.
+    pub(crate) has_new_change: bool,
     /// The paths, as reports write them, that have lost a change in a power loss and have not been read since.
     pub(super) unread_losses: BTreeSet<String>,
     pub(super) log_text: LogText,
@@ -132,6 +134,7 @@ impl Disk {
             journal: Journal::default(),
             syncs: Syncs::default(),
             operations: Vec::new(),
+            has_new_change: false,
             unread_losses: BTreeSet::new(),
             log_text: LogText::default(),
             range_synced: BTreeSet::new(),

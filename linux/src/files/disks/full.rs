@@ -13,6 +13,8 @@ pub struct SpaceFault {
     /// The number by which the caller learns that the fault has hit.
     pub id: usize,
     pub free_bytes: u64,
+    /// Whether files cannot grow within their last pages either.
+    pub refuses_appends: bool,
 }
 
 impl Disk {
@@ -32,11 +34,11 @@ impl Disk {
 
     /// Takes pages for a real path from those that a fault has left. Returns how many it has got.
     fn claim_pages(&mut self, path: &Path, count: u64) -> u64 {
-        let Some(SpaceFault { id, free_bytes }) = self.find_space_fault(path) else { return count };
-        let granted = count.min(free_bytes / PAGE);
-        self.space_fault = Some(SpaceFault { id, free_bytes: free_bytes - granted * PAGE });
+        let Some(fault) = self.find_space_fault(path) else { return count };
+        let granted = count.min(fault.free_bytes / PAGE);
+        self.space_fault = Some(SpaceFault { free_bytes: fault.free_bytes - granted * PAGE, ..fault });
         if granted < count {
-            self.space_hit = Some(id);
+            self.space_hit = Some(fault.id);
         }
         granted
     }
@@ -64,7 +66,19 @@ impl Disk {
         size: u64,
         bytes: &Range<u64>,
     ) -> Range<u64> {
-        let pages = to_pages(bytes);
+        let mut bytes = bytes.clone();
+        if let Some(fault) = self.find_space_fault(path)
+            && fault.refuses_appends
+            && bytes.end > size.max(bytes.start)
+        {
+            self.space_hit = Some(fault.id);
+            bytes.end = size.max(bytes.start);
+            if bytes.is_empty() {
+                return bytes;
+            }
+        }
+
+        let pages = to_pages(&bytes);
         let count_missing = |disk: &Disk, end: u64| match disk.files.get(&file) {
             Some(content) => content.extents.count_missing(&(pages.start..end)),
             None => end.saturating_sub(pages.start.max(size.div_ceil(PAGE))),
@@ -75,7 +89,7 @@ impl Disk {
             granted = self.capacity_pages.saturating_sub(self.used_pages);
         }
         if granted == missing {
-            return bytes.clone();
+            return bytes;
         }
 
         let mut end = pages.start + granted;

@@ -27,6 +27,7 @@ impl Operation {
 impl Disk {
     /// Notes an operation on these real paths. A write is merged with the operation before it, if that is a write to the same file.
     pub(crate) fn note_operation(&mut self, call: FileCall, paths: &[&Path], bytes: Option<u64>) {
+        self.has_new_change |= call.is_structural() || matches!(call, FileCall::Write | FileCall::Extend);
         match self.operations.last_mut() {
             Some(last)
                 if call == FileCall::Write
@@ -84,6 +85,7 @@ impl Disk {
 
     /// Removes and returns the operations so far, except those on files that Linux keeps only in memory.
     pub(super) fn take_operations(&mut self) -> Vec<FileOperation> {
+        self.has_new_change = false;
         let mut described = Vec::new();
         for Operation { call, paths, bytes, error } in std::mem::take(&mut self.operations) {
             let mut paths = paths.iter().map(|path| self.describe(&hide_real_number(path)));

@@ -200,9 +200,11 @@ impl HostFaults {
         process.has_queued_input |= process.tracer.set_socket_faults(connections.collect(), lookups);
 
         let space = self.list_active(now).find_map(|(id, period)| match &period.fault {
-            FaultKind::FullDisk(full) if full.nodes.contains(host.id) => {
-                Some(SpaceFault { id, free_bytes: full.free.map_or(0, ByteSize::as_bytes) })
-            }
+            FaultKind::FullDisk(full) if full.nodes.contains(host.id) => Some(SpaceFault {
+                id,
+                free_bytes: full.free.map_or(0, ByteSize::as_bytes),
+                refuses_appends: full.refuses_appends,
+            }),
             _ => None,
         });
         if let Some(disks) = &self.disks {

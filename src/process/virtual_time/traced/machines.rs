@@ -4,8 +4,8 @@ use std::io;
 use std::sync::atomic::Ordering;
 
 use rumormill_core::internal::{
-    Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningKind, add_warnings, report_file_operation,
-    report_stall,
+    DiskModel, Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningKind, add_warnings,
+    report_file_operation, report_stall,
 };
 use rumormill_linux::{
     Caveat, ChildExit, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps,
@@ -42,6 +42,8 @@ pub(crate) struct TracedMachines {
     orphans: IndexMap<NodeId, OrphanedSockets>,
     /// The stalls of each node, by index.
     pub(crate) stalls: Vec<NodeStalls>,
+    /// Whether time passes after each change of a file, once the servers have booted.
+    pub(crate) separates_changes: bool,
     pub(crate) faults: HostFaults,
     /// The names of the children that faults have killed in the latest step.
     pub(crate) killed_children: Vec<String>,
@@ -88,7 +90,14 @@ impl TracedMachines {
         scenario: &Scenario,
     ) -> TracedMachines {
         let new_stalls = |id| NodeStalls::new(setup.seed, NodeId(id), &setup.faults, setup.storm_end);
-        let disks = run.system.disk.as_ref().map(Disks::new);
+        let choices = scenario.system.as_ref();
+        let mut options = run.system.disk.clone();
+        if let Some(options) = &mut options
+            && choices.is_some_and(|choices| choices.strict_disk)
+        {
+            options.model = DiskModel::Strict;
+        }
+        let disks = options.as_ref().map(Disks::new);
         let host = SharedHost::default();
         (0..setup.members.id_count()).for_each(|id| host.subnet().add(NodeId(id)));
         TracedMachines {
@@ -98,6 +107,7 @@ impl TracedMachines {
             processes: IndexMap::default(),
             orphans: IndexMap::default(),
             stalls: (0..setup.members.id_count()).map(new_stalls).collect(),
+            separates_changes: choices.is_some_and(|choices| choices.separate_changes),
             faults: HostFaults::new(setup, disks.clone()),
             killed_children: Vec::new(),
             host,
@@ -127,6 +137,9 @@ impl TracedMachines {
             traced.tracer.pin_to(processor);
         }
         traced.tracer.set_stall_pace(self.stalls[me.index()].pace_at(now).filter(|_| traced.may_stall));
+        if self.separates_changes && traced.may_stall {
+            traced.tracer.separate_changes();
+        }
         let host = Host::of_node(me);
         let mut clocks = run.read_clocks(me, now);
         if run.boot_time.is_some() {

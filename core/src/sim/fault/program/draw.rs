@@ -39,7 +39,7 @@ pub(in crate::sim::fault) fn draw_settings(
             // With some blocks left, the disk fills up in the middle of a write, or of a series of writes.
             let blocks = (stream.below(2) == 0).then(|| u64::from(draw_small_count(stream)));
             let free = blocks.map(|count| ByteSize::from_bytes(count * 4_096));
-            FaultKind::FullDisk(FullDisk { nodes, free })
+            FaultKind::FullDisk(FullDisk { nodes, free, refuses_appends: false })
         }
         NemesisKind::Lookups => {
             let error = stream.pick_one(&[None, Some(LookupError::Servfail), Some(LookupError::Nxdomain)]);

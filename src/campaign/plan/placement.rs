@@ -18,16 +18,8 @@ fn write_out(protocol: &dyn Protocol, scenario: &mut Scenario) {
     }
 }
 
-/// Makes all requests due at once, so that a driver decides when each is sent.
-pub(super) fn leave_to_driver(protocol: &dyn Protocol, scenario: &mut Scenario) {
-    write_out(protocol, scenario);
-    for operation in scenario.operations.iter_mut().flatten() {
-        operation.at = Time::ZERO + scenario.warmup;
-    }
-}
-
 /// Moves up to half of the requests to where they tell most: just before a listed fault, and just after it. None stays after `load_end`.
-pub(super) fn place_around_faults(
+pub(in crate::campaign) fn place_around_faults(
     protocol: &dyn Protocol,
     scenario: &mut Scenario,
     time_limit: Span,

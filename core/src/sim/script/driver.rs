@@ -1,0 +1,269 @@
+//! The driver of a run: finds its steps, lets its scripts play, and keeps what they have fired.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use super::effect::{Effect, Target};
+use super::player::Player;
+use super::{Line, Script, TICK, scale};
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::rng::{Key, Stream};
+use crate::base::thread_pool::lock;
+use crate::base::time::{Span, Time};
+use crate::sim::fault::scope::FaultScope;
+use crate::sim::fault::system::OneClient;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::reactive::busiest::BusiestFinder;
+use crate::sim::step::log::{MAX_KEPT_STEPS, StepLog};
+use crate::sim::step::unsynced::{DiskUsers, SyncWatch};
+use crate::sim::step::{Arrival, Step, StepEvent, StepFinder, TaskClass};
+use crate::sim::{PacketHost, TraceEvent};
+use crate::workload::ReadOrWrite;
+
+/// A driver whose owner reads its results after the run.
+#[derive(Clone, Debug)]
+pub struct SharedDriver(Arc<Mutex<Driver>>);
+
+/// Returns the driver. This is no method, because users can reach the type, and must not reach the driver's.
+pub fn lock_driver(shared: &SharedDriver) -> MutexGuard<'_, Driver> {
+    lock(&shared.0)
+}
+
+/// Plays scripts in one run.
+#[derive(Debug)]
+pub struct Driver {
+    stage: Stage,
+    players: Vec<Player>,
+    /// `None` unless the steps are kept.
+    steps: Option<Vec<Step>>,
+}
+
+/// A fault that a script has fired.
+#[derive(Clone, Debug)]
+pub struct FiredFault {
+    /// The fault, as the run lists it.
+    pub fault: Fault,
+    /// The label of its line.
+    pub label: Option<usize>,
+    /// The step after which it has begun, if its line waited for one.
+    pub step: Option<Step>,
+}
+
+/// What all scripts of a run know about it.
+#[derive(Debug)]
+pub(super) struct Stage {
+    pub(super) finder: StepFinder,
+    members: Members,
+    scope: FaultScope,
+    stream: Stream,
+    busiest: BusiestFinder,
+    syncs: SyncWatch,
+    /// The nodes that have got requests, and whether a write has succeeded.
+    pub(super) asked: IndexSet<NodeId>,
+    pub(super) has_written: bool,
+    /// For each restart and action, the most steps that it has had on its own node.
+    pub(super) lengths: IndexMap<usize, u64>,
+    /// The latest of those steps, and its index in its repetition.
+    pub(super) latest_own: IndexMap<NodeId, (Step, u64)>,
+    pub(super) fired: Vec<FiredFault>,
+}
+
+impl Driver {
+    /// Creates the driver of a run with this seed.
+    pub fn new(
+        scripts: Vec<Script>,
+        finder: StepFinder,
+        members: Members,
+        scope: FaultScope,
+        seed: u64,
+    ) -> Driver {
+        let first = members.iter().next().unwrap_or(NodeId(0));
+        let stage = Stage {
+            finder,
+            busiest: BusiestFinder::new(members.id_count(), first),
+            members,
+            scope,
+            stream: Key::new(seed, "script").stream(),
+            syncs: SyncWatch::default(),
+            asked: IndexSet::default(),
+            has_written: false,
+            lengths: IndexMap::default(),
+            latest_own: IndexMap::default(),
+            fired: Vec::new(),
+        };
+        Driver { stage, players: scripts.into_iter().map(Player::new).collect(), steps: None }
+    }
+
+    /// Lets the driver keep the steps of its run.
+    #[must_use]
+    pub fn with_log(self) -> Driver {
+        Driver { steps: Some(Vec::new()), ..self }
+    }
+
+    /// Returns the driver in the form that a run takes.
+    pub fn into_shared(self) -> SharedDriver {
+        SharedDriver(Arc::new(Mutex::new(self)))
+    }
+
+    /// Returns whether it may add faults to its run.
+    pub fn has_scripts(&self) -> bool {
+        !self.players.is_empty()
+    }
+
+    /// Returns the steps so far. They are empty unless the driver keeps them.
+    pub fn to_log(&self) -> StepLog<'_> {
+        StepLog { finder: &self.stage.finder, steps: self.steps.as_deref().unwrap_or_default() }
+    }
+
+    /// Returns the faults that its scripts have fired.
+    pub fn fired(&self) -> &[FiredFault] {
+        &self.stage.fired
+    }
+
+    pub(in crate::sim) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        // Most runs have only their checks left by then.
+        if self.steps.is_none() && self.players.iter().all(|player| player.has_ended(now)) {
+            return;
+        }
+        let step = self.stage.see(now, event);
+        if let Some(steps) = self.steps.as_mut().filter(|steps| steps.len() < MAX_KEPT_STEPS) {
+            steps.extend(step);
+        }
+        for player in &mut self.players {
+            player.see(now, event, step.as_ref(), &mut self.stage);
+        }
+    }
+
+    /// Returns when [`act`](Driver::act) is due, or [`Time::MAX`]. That is later than the last event.
+    pub(in crate::sim) fn due(&self) -> Time {
+        self.players.iter().map(Player::due).min().unwrap_or(Time::MAX)
+    }
+
+    /// Does one thing that is due, and returns the fault that begins now, if any.
+    pub(in crate::sim) fn act(&mut self, now: Time) -> Option<Fault> {
+        self.players.iter_mut().find(|player| player.due() == now)?.act(now, &mut self.stage)
+    }
+}
+
+impl Stage {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) -> Option<Step> {
+        self.busiest.see(event);
+        self.syncs.see(now, event);
+        let step = self.finder.see(now, event)?;
+
+        match (step.class, step.event) {
+            (_, StepEvent::Invocation) => _ = self.asked.insert(step.node),
+            (TaskClass::Request(ReadOrWrite::Changes), StepEvent::Response(_)) => self.has_written = true,
+            (TaskClass::Maintenance(node), _) if node == step.node && step.is_of_node() => {
+                self.count_own(step)
+            }
+            _ => {}
+        }
+        Some(step)
+    }
+
+    fn count_own(&mut self, step: Step) {
+        let index = match self.latest_own.get(&step.node) {
+            Some((latest, _)) if (latest.task, latest.repetition) != (step.task, step.repetition) => 0,
+            Some((latest, _)) if latest.at == step.at => return,
+            Some((_, index)) => index + 1,
+            None => 0,
+        };
+        self.latest_own.insert(step.node, (step, index));
+        let length = self.lengths.entry(step.task).or_default();
+        *length = (index + 1).max(*length);
+    }
+
+    /// Returns the users of disks if this step acknowledges a write that is at risk.
+    pub(super) fn find_risk(&self, step: &Step) -> Option<DiskUsers> {
+        let (TaskClass::Request(ReadOrWrite::Changes), StepEvent::Response(sent)) = (step.class, step.event)
+        else {
+            return None;
+        };
+        let nodes = self.members.iter().filter(|node| self.scope.nodes.contains(*node));
+        self.syncs.find_risk(sent, &self.finder.roles().divide(nodes))
+    }
+
+    /// Returns the node that a line hits. `absent` is the one that its round has taken away for longest.
+    pub(super) fn find_target(
+        &mut self,
+        target: Target,
+        step: Option<&Step>,
+        replicas: &[NodeId],
+        absent: Option<NodeId>,
+    ) -> Option<NodeId> {
+        let busiest = self.busiest.busiest();
+        let excluded = match target {
+            Target::Node(node) => return Some(node),
+            Target::Same => return absent,
+            Target::Actor => return Some(step?.node),
+            Target::Sender => match step?.event {
+                StepEvent::Arrival(Arrival { src: PacketHost::Node(sender), .. }) => return Some(sender),
+                _ => return Some(step?.node),
+            },
+            Target::Leader if replicas.contains(&busiest) && absent != Some(busiest) => return Some(busiest),
+            Target::Leader => absent.unwrap_or(busiest),
+            Target::Follower => busiest,
+        };
+        let others = Vec::from_iter(replicas.iter().copied().filter(|node| *node != excluded));
+        (!others.is_empty()).then(|| self.stream.pick_one(&others))
+    }
+
+    /// Returns the faults of a line that hits this node at this time. There are none if the scope forbids them.
+    pub(super) fn draw_faults(
+        &mut self,
+        line: &Line,
+        node: NodeId,
+        step: Option<&Step>,
+        at: Time,
+    ) -> Vec<Fault> {
+        let roles = self.finder.roles();
+        let to_fault = |fault| Fault { at, lasts: line.lasts, fault };
+        let fault = match &line.effect {
+            Effect::Absence(absence) => {
+                let role = roles.list_alike(node, &self.members);
+                absence.to_fault(node, &role, &self.scope, &mut self.stream).map(to_fault)
+            }
+            Effect::Given { fault, stand_in } if roles.name_of(node) == roles.name_of(*stand_in) => {
+                Some(to_fault(fault.clone()).map_nodes(|other| swap(other, [node, *stand_in])))
+            }
+            Effect::Given { fault, .. } => Some(to_fault(fault.clone())),
+            Effect::ClientPause { client_count } => {
+                // A client gets a new id after each timeout, but its program keeps its number.
+                let client = step.and_then(Step::client).zip(*client_count);
+                let number = client.map(|(client, count)| client.0 % count);
+                let nodes = NodeSet::from_nodes(self.scope.served.iter().copied());
+                Some(to_fault(FaultKind::OneClient(OneClient::pause(nodes, number))))
+            }
+            Effect::PowerLoss => {
+                let users = step.and_then(|step| self.find_risk(step)).unwrap_or_default();
+                return to_power_losses(users, at, line.lasts.unwrap_or(TICK));
+            }
+        };
+        Vec::from_iter(fault)
+    }
+}
+
+fn swap(node: NodeId, [one, other]: [NodeId; 2]) -> NodeId {
+    if node == one {
+        other
+    } else if node == other {
+        one
+    } else {
+        node
+    }
+}
+
+fn to_power_losses(users: DiskUsers, at: Time, lasts: Span) -> Vec<Fault> {
+    let mut faults = Vec::new();
+    for (nodes, at, lasts) in [(users.unsynced, at, scale(lasts, 0.01)), (users.synced, at + TICK, lasts)] {
+        if !nodes.is_empty() {
+            faults.push(Fault {
+                at,
+                lasts: Some(lasts),
+                fault: FaultKind::Crash(NodeSet::from_nodes(nodes)),
+            });
+        }
+    }
+    faults
+}

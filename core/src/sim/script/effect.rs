@@ -1,0 +1,153 @@
+//! What a line of a script does, and to which node. Only the run shows that node, so an effect becomes a fault when
+//! its line fires.
+
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::Stream;
+use crate::sim::fault::scope::FaultScope;
+use crate::sim::fault::system::Stop;
+use crate::sim::fault::{FaultKind, Group, NemesisKind, Partition};
+
+/// What a line does.
+#[derive(Clone, Debug)]
+pub enum Effect {
+    /// Takes the target away from the others.
+    Absence(Absence),
+    /// This fault, in which the target and `stand_in` swap places if they have one role.
+    Given {
+        /// The fault.
+        fault: FaultKind,
+        /// The node of the fault that stands for the target.
+        stand_in: NodeId,
+    },
+    /// Pauses the client of the step.
+    ClientPause {
+        /// The number of client programs. With `None`, the pause hits the next busy one.
+        client_count: Option<u32>,
+    },
+    /// Cuts the power of the nodes that have not synced the write of the step, for a hundredth of the line's time.
+    /// Those that have synced it stay down for the whole time, because they would bring it back.
+    PowerLoss,
+}
+
+/// The node that a line hits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Target {
+    /// This node.
+    Node(NodeId),
+    /// The node of the step.
+    Actor,
+    /// The sender of the step's message, or else the node of the step.
+    Sender,
+    /// The busiest replica, or a random other one if it has just been away.
+    Leader,
+    /// A random replica that is not the busiest.
+    Follower,
+    /// The node of this round's fault that ends last.
+    Same,
+}
+
+/// A way to take a node away.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Absence {
+    /// The fault `pause`.
+    Pause,
+    /// The fault `suspend`.
+    Suspension,
+    /// A partition between the node and all its peers.
+    Isolation,
+    /// A partition between the node and one peer.
+    OneLinkCut,
+    /// A partition between the node with fewer than half of its peers, and the others.
+    Minority,
+    /// A partition between two halves of its peers, which the node still reaches.
+    Bridge,
+    /// Its messages to its peers are lost.
+    LostMessages,
+    /// Its messages to its peers arrive when the fault ends.
+    HeldMessages,
+    /// The fault `stop`.
+    Stop,
+    /// The fault `kill`.
+    Kill,
+    /// The fault `crash`.
+    Crash,
+    /// A crash of all nodes of its role, so that no replica brings back what the others have lost.
+    CrashOfRole,
+}
+
+impl Absence {
+    /// Returns those for which a kind of the nemesis stands, the plainest first.
+    pub fn list_of(kind: NemesisKind) -> &'static [Absence] {
+        use Absence::*;
+        match kind {
+            NemesisKind::Pause => &[Pause],
+            NemesisKind::Suspend => &[Suspension],
+            NemesisKind::Partition => &[Isolation, Minority, Bridge, OneLinkCut, LostMessages, HeldMessages],
+            NemesisKind::Stop => &[Stop],
+            NemesisKind::Kill => &[Kill],
+            NemesisKind::Crash => &[Crash],
+            NemesisKind::CrashAll => &[CrashOfRole],
+            _ => &[],
+        }
+    }
+
+    /// Returns whether the node starts again afterwards.
+    pub fn is_outage(self) -> bool {
+        matches!(self, Absence::Stop | Absence::Kill | Absence::Crash | Absence::CrashOfRole)
+    }
+
+    /// Returns whether the scope lets it happen to a node.
+    pub fn is_allowed(self, node: NodeId, scope: &FaultScope) -> bool {
+        use Absence::*;
+        match self {
+            Isolation | Minority | Bridge | OneLinkCut | LostMessages | HeldMessages => {
+                !scope.peers_of(node).is_empty()
+            }
+            Pause | Suspension | Stop | Kill | Crash | CrashOfRole => scope.nodes.contains(node),
+        }
+    }
+
+    /// Returns the two sides of a partition. A node with a single peer is cut off from that.
+    fn divide(self, node: NodeId, mut peers: Vec<NodeId>) -> [Vec<NodeId>; 2] {
+        match self {
+            Absence::Bridge if peers.len() > 1 => [peers.split_off(peers.len() / 2), peers],
+            Absence::Minority => {
+                let others = peers.split_off((peers.len() - 1) / 2);
+                peers.push(node);
+                [peers, others]
+            }
+            _ => [vec![node], vec![peers[0]]],
+        }
+    }
+
+    /// Returns the fault for a node, if the scope allows it. `role` has the members of its role.
+    pub(super) fn to_fault(
+        self,
+        node: NodeId,
+        role: &[NodeId],
+        scope: &FaultScope,
+        stream: &mut Stream,
+    ) -> Option<FaultKind> {
+        if !self.is_allowed(node, scope) {
+            return None;
+        }
+        let own = NodeSet::from_nodes([node]);
+        Some(match self {
+            Absence::Pause => FaultKind::Pause(own),
+            Absence::Suspension => FaultKind::Suspend(own),
+            Absence::Isolation => scope.to_isolation(node),
+            Absence::Minority | Absence::Bridge | Absence::OneLinkCut => {
+                let mut peers = Vec::from_iter(scope.peers_of(node).iter());
+                stream.shuffle(&mut peers);
+                let sides = self.divide(node, peers).map(|side| Group::Nodes(NodeSet::from_nodes(side)));
+                FaultKind::Partition(Partition::Groups(sides.into()))
+            }
+            Absence::LostMessages => FaultKind::Cut { from: own, to: scope.peers_of(node) },
+            Absence::HeldMessages => FaultKind::Hold { from: own, to: scope.peers_of(node) },
+            Absence::Stop => FaultKind::Stop(Stop::new(own)),
+            Absence::Kill => FaultKind::Kill(own),
+            Absence::Crash => FaultKind::Crash(own),
+            Absence::CrashOfRole => FaultKind::Crash(NodeSet::from_nodes(role.iter().copied())),
+        })
+    }
+}

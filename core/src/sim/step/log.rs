@@ -1,0 +1,130 @@
+//! The steps of a whole run. A run without faults shows the usual steps of each task, and a failing run shows the
+//! step that each of its faults has hit.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use super::{Step, StepEvent, StepFinder, TaskClass};
+use crate::base::sort::ColdSort as _;
+use crate::base::time::{Span, Time};
+use crate::sim::fault::Fault;
+use crate::sim::fault::table::KindRow;
+use crate::sim::script::{Anchor, AnchoredFault, TICK};
+
+/// Maximum number of steps that are kept of one run.
+pub(in crate::sim) const MAX_KEPT_STEPS: usize = 200_000;
+
+/// Maximum time from a step to a fault that may depend on it.
+const MAX_DELAY: Span = Span::from_millis(50);
+
+/// The steps of a run, in their order.
+#[derive(Clone, Copy, Debug)]
+pub struct StepLog<'a> {
+    /// It has their names.
+    pub finder: &'a StepFinder,
+    /// The steps.
+    pub steps: &'a [Step],
+}
+
+/// A task, with the steps of one repetition that stands for all.
+#[derive(Clone, Debug)]
+pub struct UsualTask {
+    /// Its name.
+    pub name: String,
+    /// The steps, each with its kind. It is empty for a type of request that has never succeeded.
+    pub steps: Vec<(Step, String)>,
+    /// The longest time from one repetition to the next, if a timer begins them.
+    pub period: Span,
+}
+
+impl StepLog<'_> {
+    /// Returns the requests and the timers of a run without faults, whose load lasts for `load`.
+    ///
+    /// A request has the steps of its median success, because others may include a handshake or a heartbeat.
+    /// The timers of a program cannot be told apart, so they have their longest repetition. Those in the first
+    /// third of the load do not count, because they may belong to the start.
+    pub fn list_usual_tasks(self, load: &Range<Time>) -> Vec<UsualTask> {
+        let mut tasks: BTreeMap<&str, BTreeMap<u32, Vec<Step>>> = BTreeMap::new();
+        for step in self.steps {
+            let repetitions = tasks.entry(self.finder.task_of(step)).or_default();
+            repetitions.entry(step.repetition).or_default().push(*step);
+        }
+
+        let steady_from = load.start + Span::from_nanos(load.end.since(load.start).as_nanos() / 3);
+        let is_usual = |steps: &Vec<Step>| match steps[0].class {
+            TaskClass::Request(_) => steps[0].at < load.end,
+            TaskClass::Timer => steps[0].at >= steady_from,
+            TaskClass::Maintenance(_) => false,
+        };
+        let mut usual = Vec::new();
+        for (name, repetitions) in tasks {
+            let repetitions = Vec::from_iter(repetitions.into_values().filter(is_usual));
+            if !repetitions.is_empty() {
+                usual.push(self.to_usual_task(name, repetitions));
+            }
+        }
+        usual
+    }
+
+    fn to_usual_task(self, name: &str, mut repetitions: Vec<Vec<Step>>) -> UsualTask {
+        let mut period = Span::ZERO;
+        let chosen = if repetitions[0][0].class == TaskClass::Timer {
+            let length = repetitions.iter().map(Vec::len).max().unwrap_or_default();
+            repetitions.retain(|steps| steps.len() == length);
+            period = match &repetitions[..] {
+                [first, second, ..] => second[0].at.since(first[0].at),
+                _ => repetitions[0][0].at.since(Time::ZERO),
+            };
+            repetitions.first()
+        } else {
+            repetitions.retain(|steps| steps.iter().any(|step| matches!(step.event, StepEvent::Response(_))));
+            repetitions.cold_sort_by_key(Vec::len);
+            repetitions.get(repetitions.len() / 2)
+        };
+        let steps = chosen.into_iter().flatten().map(|step| (*step, self.finder.kind_of(step).to_owned()));
+        UsualTask { name: name.to_owned(), steps: steps.collect(), period }
+    }
+
+    /// Returns the anchors of those faults that begin shortly after a step which they may depend on.
+    pub fn list_anchors(self, faults: &[Fault]) -> Vec<AnchoredFault> {
+        let is_alone = |fault: &&Fault| faults.iter().filter(|other| other.at == fault.at).count() == 1;
+        faults.iter().filter(is_alone).filter_map(|fault| self.find_anchor(fault)).collect()
+    }
+
+    /// A script fires its fault right after any step. A fault at a random time can depend only on what its own
+    /// nodes did, and the heartbeat that happens to precede it would say nothing.
+    fn find_anchor(self, fault: &Fault) -> Option<AnchoredFault> {
+        let is_complete = self.steps.len() < MAX_KEPT_STEPS || self.steps.last()?.at >= fault.at;
+        if !KindRow::of_fault(&fault.fault).can_follow_step
+            || fault.lasts == Some(Span::FOREVER)
+            || !is_complete
+        {
+            return None;
+        }
+
+        let earlier = &self.steps[..self.steps.partition_point(|step| step.at < fault.at)];
+        let mut recent = earlier.iter().rev().take_while(|step| fault.at.since(step.at) <= MAX_DELAY);
+        let is_on_its_nodes = |step: &Step| fault.hosts().is_none_or(|nodes| nodes.contains(step.node));
+        let step = recent.find(|step| {
+            step.at + TICK == fault.at || (step.class != TaskClass::Timer && is_on_its_nodes(step))
+        })?;
+        Some(AnchoredFault {
+            fault: fault.at,
+            task: self.finder.task_of(step).to_owned(),
+            repetition: step.repetition,
+            step: self.finder.kind_of(step).to_owned(),
+            number: step.number,
+            node: step.node,
+            delay: fault.at.since(step.at),
+            request: step.request,
+        })
+    }
+}
+
+impl UsualTask {
+    /// Returns the anchor of the step with this index in any repetition.
+    pub fn to_anchor(&self, index: usize) -> Anchor {
+        let (step, kind) = &self.steps[index];
+        Anchor { task: self.name.clone(), repetition: None, step: Some(kind.clone()), number: step.number }
+    }
+}

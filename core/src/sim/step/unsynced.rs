@@ -1,0 +1,79 @@
+//! Notices writes that are acknowledged although no sync has covered them.
+//!
+//! Such a window may last a millisecond, so a crash at a random time rarely hits it. This only aims a fault; the
+//! checks say whether anything is lost.
+
+use std::collections::VecDeque;
+
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+use crate::sim::{FileCall, TraceEvent};
+
+/// What a node has done with its disk.
+#[derive(Clone, Debug, Default)]
+struct DiskUse {
+    /// The time of its latest write, or of the start of its latest sync.
+    used_at: Time,
+    /// When each unfinished sync has begun, and when the latest finished one has.
+    open_syncs: VecDeque<Time>,
+    synced_from: Time,
+}
+
+/// The nodes that have used their disks since a request was sent.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct DiskUsers {
+    /// Those without a whole sync since then.
+    pub(crate) unsynced: Vec<NodeId>,
+    pub(crate) synced: Vec<NodeId>,
+}
+
+/// Follows the writes and the syncs of all nodes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SyncWatch(IndexMap<NodeId, DiskUse>);
+
+impl SyncWatch {
+    pub(crate) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        match *event {
+            TraceEvent::Start(node, _) => _ = self.0.swap_remove(&node),
+            TraceEvent::File(node, operation) if operation.call == FileCall::Write => {
+                self.0.entry(node).or_default().used_at = now;
+            }
+            TraceEvent::Sync { node, .. } => {
+                let disk = self.0.entry(node).or_default();
+                disk.used_at = now;
+                disk.open_syncs.push_back(now);
+            }
+            TraceEvent::Synced { node, .. } => {
+                let disk = self.0.entry(node).or_default();
+                disk.synced_from = disk.open_syncs.pop_front().unwrap_or(disk.synced_from);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the users of disks since a time, if what they have written is at risk. `roles` has the nodes of
+    /// each role.
+    ///
+    /// It is safe if at least half of the users of some role have synced. The rest are then slow replicas, or
+    /// only write logs.
+    pub(crate) fn find_risk(&self, since: Time, roles: &[Vec<NodeId>]) -> Option<DiskUsers> {
+        let mut all = DiskUsers::default();
+        for role in roles {
+            let mut users = DiskUsers::default();
+            for node in role {
+                match self.0.get(node) {
+                    Some(disk) if disk.synced_from > since => users.synced.push(*node),
+                    Some(disk) if disk.used_at > since => users.unsynced.push(*node),
+                    Some(_) | None => {}
+                }
+            }
+            if !users.synced.is_empty() && users.synced.len() >= users.unsynced.len() {
+                return None;
+            }
+            all.unsynced.extend(users.unsynced);
+            all.synced.extend(users.synced);
+        }
+        (!all.unsynced.is_empty()).then_some(all)
+    }
+}

@@ -1,0 +1,135 @@
+//! Deals seeds to strategies by their shares. It knows no scenario.
+//!
+//! Most failures show in a short run, so those come first. Later runs are longer, so that less of their cost is
+//! the boot.
+
+use crate::base::sort::ColdSort as _;
+
+/// The number of seeds after which the deal begins again with its shortest runs. It is round, like the seeds at
+/// which people and shards begin.
+pub(crate) const SEEDS_PER_CYCLE: u64 = 100;
+
+/// Distance between the first seeds of two shards that have no last one.
+pub(crate) const SEEDS_PER_SHARD: u64 = 1_000_000_000;
+
+/// How much a run may cost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::campaign) enum Size {
+    Short,
+    Medium,
+    Long,
+    /// Long, and with more requests per second. Some failures need a full log or a compaction.
+    Dense,
+}
+
+impl Size {
+    pub(in crate::campaign) const ALL: [Size; 4] = [Size::Short, Size::Medium, Size::Long, Size::Dense];
+
+    /// Returns the size of a strategy's run that has this many before it in its cycle.
+    pub(in crate::campaign) fn after(earlier_count: u64) -> Size {
+        match earlier_count {
+            0..3 => Size::Short,
+            3..5 => Size::Medium,
+            _ if earlier_count.is_multiple_of(3) => Size::Dense,
+            _ => Size::Long,
+        }
+    }
+
+    /// Returns the length of a run, and its restarts, as a multiple of those of a short one.
+    pub(in crate::campaign) fn to_factor(self) -> u32 {
+        match self {
+            Size::Short => 1,
+            Size::Medium => 2,
+            Size::Long | Size::Dense => 4,
+        }
+    }
+}
+
+/// The place of a seed among those of its strategy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::campaign) struct Turn {
+    pub(in crate::campaign) seed: u64,
+    /// The number of smaller seeds with this strategy, and of those in its cycle.
+    pub(in crate::campaign) number: u64,
+    pub(in crate::campaign) in_cycle: u64,
+}
+
+impl Turn {
+    /// Returns the index at which this run goes on in a list of which each run takes `count` items.
+    ///
+    /// Consecutive cycles, and the first cycles of consecutive shards, begin as far apart as they can: at 0, 1/2,
+    /// 1/4, 3/4 and so on. So short hunts from different seeds add up.
+    pub(in crate::campaign) fn find_start(self, length: usize, count: usize) -> usize {
+        let cycle = self.seed / SEEDS_PER_SHARD + self.seed % SEEDS_PER_SHARD / SEEDS_PER_CYCLE;
+        let first = (u128::from(cycle.reverse_bits()) * length as u128) >> u64::BITS;
+        (first as usize + self.in_cycle as usize * count) % length.max(1)
+    }
+}
+
+/// The index of the strategy for each seed of a cycle.
+pub(super) struct Deal(Vec<usize>);
+
+impl Deal {
+    /// Spreads the runs of each strategy evenly. Those with the indices in `openers` begin.
+    pub(super) fn new(shares: &[u32], openers: &[usize]) -> Deal {
+        let mut runs = Vec::new();
+        for (index, share) in shares.iter().enumerate() {
+            let to_time =
+                |run: u64| ((2 * run + u64::from(!openers.contains(&index))) << 32) / u64::from(*share);
+            runs.extend((0..SEEDS_PER_CYCLE).map(|run| (to_time(run), index)));
+        }
+        runs.cold_sort_by_key(|run| *run);
+        Deal(runs.into_iter().take(SEEDS_PER_CYCLE as usize).map(|(_, index)| index).collect())
+    }
+
+    /// Returns the number of seeds that a strategy has in each cycle.
+    pub(super) fn count_seeds(&self, strategy: usize) -> u64 {
+        self.0.iter().filter(|other| **other == strategy).count() as u64
+    }
+
+    /// Returns the index of a seed's strategy, and its turn.
+    pub(super) fn turn_of(&self, seed: u64) -> (usize, Turn) {
+        let place = (seed % SEEDS_PER_CYCLE) as usize;
+        let strategy = self.0[place];
+        let in_cycle = self.0[..place].iter().filter(|other| **other == strategy).count() as u64;
+        let number = seed / SEEDS_PER_CYCLE * self.count_seeds(strategy) + in_cycle;
+        (strategy, Turn { seed, number, in_cycle })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn strategies_get_their_shares_early_and_in_the_whole_cycle() {
+        let deal = Deal::new(&[2, 6, 2], &[0]);
+        assert_eq!(deal.0[..10], [0, 1, 1, 2, 1, 0, 1, 1, 2, 1]);
+        assert_eq!([0, 1, 2].map(|strategy| deal.count_seeds(strategy)), [20, 60, 20]);
+    }
+
+    #[test]
+    fn the_runs_of_a_strategy_are_numbered_without_a_gap() {
+        let deal = Deal::new(&[8, 3], &[0]);
+        let turns = (0..500).map(|seed| deal.turn_of(seed)).filter(|(strategy, _)| *strategy == 1);
+        assert!(turns.map(|(_, turn)| turn.number).take(100).eq(0..100));
+    }
+
+    /// Returns how many of 120 items are taken by hunts from these seeds, each with three runs of ten items.
+    fn count_covered(first_seeds: [u64; 4]) -> usize {
+        let turns = first_seeds
+            .into_iter()
+            .flat_map(|seed| (0..3).map(move |in_cycle| Turn { seed, number: 0, in_cycle }));
+        let items =
+            turns.flat_map(|turn| (0..10).map(move |offset| (turn.find_start(120, 10) + offset) % 120));
+        BTreeSet::from_iter(items).len()
+    }
+
+    #[test]
+    fn four_shards_that_each_take_a_quarter_take_all() {
+        assert_eq!(count_covered([0, 1, 2, 3].map(|shard| shard * SEEDS_PER_SHARD)), 120);
+        assert_eq!(count_covered([0, 100, 200, 300]), 120);
+    }
+}

@@ -1,0 +1,414 @@
+//! What strategies can ask about a hunt: what the user has chosen, what the calibration has measured, and the
+//! scenario for some settings.
+//!
+//! A setting that the user has given holds in every run. A strategy that needs another value is left out.
+
+use rumormill_core::internal::FaultScope;
+use rumormill_core::internal::script::{Absence, Arrival, StepEvent, Transport, UsualTask};
+
+use super::deal::Size;
+use super::{Basis, kinds, to_scope};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::campaign::findings::save::has_key;
+use crate::campaign::hunt::Hunt;
+use crate::campaign::hunt_result::{Calibrated, NotTried};
+use crate::campaign::pace::{Pace, RequestLog, to_time_limit};
+use crate::campaign::settings::{LatencyShape, NodeKind, Settings};
+use crate::campaign::strategy::{Refusal, require};
+use crate::deployment::KindName;
+use crate::failure::Failure;
+use crate::registry::command;
+use crate::scenario::Scenario;
+use crate::sim::PacketHost;
+use crate::sim::fault::{Fault, NemesisKind};
+
+/// The least length of a short run, in intervals.
+const SHORT_INTERVALS: u64 = 5;
+
+/// The factor by which a dense run has more requests per second.
+const DENSE_FACTOR: f64 = 3.0;
+
+/// The bounds of the number of requests that are sent almost at once. So they overlap in most runs, whatever their
+/// rate.
+pub(in crate::campaign) const BATCH_SIZES: [u32; 2] = [1, 8];
+
+/// The same where requests are few. Large batches would leave most faults without any.
+const SMALL_BATCH_SIZES: [u32; 2] = [1, 3];
+
+/// The latency of nodes in Rust where steps matter. Without one, all steps of a request would share one instant.
+const STEP_LATENCY: Span = Span::from_millis(2);
+
+/// The kinds that need TCP.
+const TCP_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Split, NemesisKind::SilentDrop];
+
+/// What a calibration has found.
+pub(crate) struct Measurements {
+    /// The run without faults.
+    pub(crate) calm: RequestLog,
+    pub(crate) pace: Pace,
+    /// The outage with which some runs begin, if the failover after it is slow.
+    pub(crate) opening: Option<Fault>,
+}
+
+/// A checked scenario, with the size of its load.
+#[derive(Clone)]
+pub(in crate::campaign) struct TimedScenario {
+    pub(in crate::campaign) scenario: Scenario,
+    pub(in crate::campaign) time_limit: Span,
+    /// The time before the first fault.
+    pub(in crate::campaign) delay: Span,
+    /// Requests per second.
+    pub(in crate::campaign) rate: f64,
+}
+
+/// A hunt whose calibration has ended.
+pub(in crate::campaign) struct Planner<'a> {
+    pub(in crate::campaign) hunt: &'a Hunt<'a>,
+    /// The settings as the user has given them, and the kinds of faults that the calibration has added or removed.
+    pub(in crate::campaign) given: Settings,
+    pub(in crate::campaign) measured: Measurements,
+    pub(in crate::campaign) basis: Basis,
+    /// The length and the requests per second of a run of medium size.
+    pub(in crate::campaign) time_limit: Span,
+    pub(in crate::campaign) rate: f64,
+    /// The kinds that the hunt would draw if the system used TCP.
+    needless_kinds: Vec<NemesisKind>,
+}
+
+/// Lets a fault come between any two steps of the runs with these settings, as far as they are open.
+pub(in crate::campaign) fn separate_steps(settings: &mut Settings) {
+    settings.separates_changes = true;
+    if matches!(settings.nodes, NodeKind::Rust) && settings.scenario_file.is_none() {
+        settings.network.mean_latency.get_or_insert(STEP_LATENCY);
+    }
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn new(
+        hunt: &'a Hunt<'a>,
+        mut given: Settings,
+        measured: Measurements,
+    ) -> Result<Self, Failure> {
+        // Only a run shows whether a node in Rust says when it syncs.
+        let has_default_kinds = hunt.named_kinds.iter().all(kinds::is_strategy);
+        if matches!(given.nodes, NodeKind::Rust) && measured.calm.has_syncs && has_default_kinds {
+            given.faults.kinds.push(NemesisKind::SlowSync);
+            if given.faults.kinds.contains(&NemesisKind::Crash) {
+                given.faults.kinds.push(NemesisKind::CrashInSync);
+            }
+        }
+        let needless_kinds = list_needless_kinds(hunt, &given, &measured.calm.tasks);
+        given.faults.excluded.extend(&needless_kinds);
+
+        let unit = given.faults.interval.unwrap_or(measured.pace.to_unit());
+        let time_limit = given.load.time_limit.unwrap_or(to_time_limit(unit).max(limit_of_file(&given)));
+        let request_counts = match given.nodes {
+            NodeKind::Rust => 150.0..=600.0,
+            NodeKind::Program { .. } => 150.0..=200.0,
+            NodeKind::Servers(_) => 80.0..=120.0,
+        };
+        let cost = measured.calm.measure_cost();
+        let rate = given.load.rate.unwrap_or(cost.to_rate(time_limit.as_secs_f64(), request_counts));
+
+        let basis = Basis {
+            nodes: given.nodes,
+            kinds: Vec::new(),
+            unit,
+            usual: Vec::new(),
+            variants: Vec::new(),
+            opening: None,
+            places_requests: false,
+            draws_disk: kinds::draws_disk(&given),
+        };
+        let mut planner = Planner { hunt, given, measured, basis, time_limit, rate, needless_kinds };
+        planner.fill_basis()?;
+        Ok(planner)
+    }
+
+    fn fill_basis(&mut self) -> Result<(), Failure> {
+        self.basis.usual =
+            Size::ALL.into_iter().map(|size| self.load_usual(size)).collect::<Result<_, _>>()?;
+
+        let mut kinds = self.largest().nemesis.clone().unwrap_or_default().kinds;
+        // Where they can, long outages have runs of their own.
+        let has_own_runs = |kind| kind == NemesisKind::LongOutage && self.require_open_length().is_ok();
+        kinds.retain(|kind| !kinds::is_strategy(kind) && !has_own_runs(*kind));
+        self.basis.kinds = kinds;
+        self.basis.variants = super::variants::list_variants(self);
+
+        // Faults end with the load, and a written one that would outlast it gets a warning.
+        let end = Time::ZERO + self.largest().warmup + self.basis.usual(Size::Short).time_limit;
+        if let Some(fault) = self.measured.opening.clone()
+            && self.given.faults.delay.is_none()
+            && fault.at < end
+        {
+            self.basis.opening = Some(Fault { lasts: fault.lasts.min(Some(end.since(fault.at))), ..fault });
+        }
+        self.basis.places_requests = self.given.nodes.system_file().is_some()
+            && self.given.load.rate.is_none()
+            && self.require_open_load().is_ok();
+        Ok(())
+    }
+
+    pub(super) fn to_calibrated(&self) -> Calibrated {
+        let limits = [Size::Short, Size::Dense].map(|size| self.basis.usual(size).time_limit.as_nanos());
+        Calibrated {
+            pace: self.measured.pace,
+            unit_ns: self.basis.unit.as_nanos(),
+            time_limit_ns: self.time_limit.as_nanos(),
+            time_limits_ns: Some(limits),
+            rate: self.rate,
+            stress: None,
+            runs_for_steps: None,
+        }
+    }
+
+    /// Returns what the hunt leaves out because of what it has measured, apart from whole strategies.
+    pub(super) fn list_untried(&self) -> Vec<NotTried> {
+        let to_entry = |kind: &NemesisKind| NotTried::new(kinds::name_of(*kind), "the system used only UDP");
+        let mut entries = Vec::from_iter(self.needless_kinds.iter().map(to_entry));
+        let mut steps = self.measured.calm.tasks.iter().flat_map(|task| &task.steps);
+        let changes_files = steps.any(|(step, _)| matches!(step.event, StepEvent::Change(_)));
+        if changes_files && self.given.nodes.system_file().is_none() {
+            entries.push(NotTried::new("a fault between any two file calls", "needs a system file"));
+        }
+        entries
+    }
+
+    /// Returns the scenario of the largest runs, which has the nemesis.
+    pub(in crate::campaign) fn largest(&self) -> &Scenario {
+        &self.basis.usual(Size::Dense).scenario
+    }
+
+    /// Returns where faults may happen if a run has all nodes.
+    pub(in crate::campaign) fn to_scope(&self) -> FaultScope {
+        let mut scenario = self.largest().clone();
+        if let Some(system) = &mut scenario.system {
+            system.draws_counts = false;
+        }
+        to_scope(self.given.nodes, &scenario)
+    }
+
+    /// Returns the ways in which the kinds of the hunt may take some node away.
+    pub(in crate::campaign) fn list_absences(&self) -> Vec<Absence> {
+        let mut kinds = self.basis.kinds.clone();
+        // Among the defaults, `kill-all` stands for all kills. By its name it does not allow that of a single node.
+        let in_file = self.given.nodes.servers().map(|file| &file.faults.kinds[..]).unwrap_or_default();
+        let is_named = self.hunt.named_kinds.contains(&NemesisKind::KillAll)
+            || in_file.contains(&KindName::One(NemesisKind::KillAll));
+        let allows_one = !is_named || self.largest().nodes == 1;
+        if kinds.contains(&NemesisKind::KillAll) && !kinds.contains(&NemesisKind::Kill) && allows_one {
+            kinds.push(NemesisKind::Kill);
+        }
+
+        let scope = self.to_scope();
+        let is_allowed = |absence: &Absence| {
+            scope
+                .served
+                .iter()
+                .copied()
+                .chain(scope.nodes.iter())
+                .any(|node| absence.is_allowed(node, &scope))
+        };
+        kinds.into_iter().flat_map(Absence::list_of).copied().filter(is_allowed).collect()
+    }
+
+    /// Returns the nodes of the roles whose nodes have exchanged messages without faults.
+    pub(in crate::campaign) fn list_replicas(&self) -> Vec<NodeId> {
+        let roles = rumormill_core::internal::roles_of(self.largest());
+        let mut names = Vec::new();
+        for arrival in list_arrivals(&self.measured.calm.tasks) {
+            if let (PacketHost::Node(src), PacketHost::Node(dst)) = (arrival.src, arrival.dst)
+                && src != dst
+                && roles.name_of(src) == roles.name_of(dst)
+            {
+                names.push(roles.name_of(src));
+            }
+        }
+        (0..self.largest().nodes).map(NodeId).filter(|node| names.contains(&roles.name_of(*node))).collect()
+    }
+
+    /// Returns the time that each message of the usual tasks has taken.
+    pub(in crate::campaign) fn list_latencies(&self) -> impl Iterator<Item = Span> {
+        let steps = self.measured.calm.tasks.iter().flat_map(|task| &task.steps);
+        steps.filter_map(|(step, _)| match step.event {
+            StepEvent::Arrival(arrival) => Some(step.at.since(arrival.sent)),
+            _ => None,
+        })
+    }
+
+    /// Refuses unless the hunt, and not the nemesis, may choose when its faults begin.
+    pub(in crate::campaign) fn require_open_faults(&self) -> Result<(), Refusal> {
+        let named = &self.hunt.named_kinds;
+        // Both together are the default, which `all` also names.
+        let has_one = named.contains(&NemesisKind::Swarm) != named.contains(&NemesisKind::Reactive);
+        require(!has_one, Refusal::Choice("--nemesis names swarm or reactive"))?;
+        let is_replaced = |key: &String| key == "nemesis" || key.starts_with("nemesis.kinds");
+        require(
+            !self.given.replaced_keys.iter().any(is_replaced),
+            Refusal::Choice("--set changes the nemesis"),
+        )?;
+        // Churn changes the members for the whole run, which only the nemesis can do.
+        require(!self.basis.kinds.contains(&NemesisKind::Churn), Refusal::Choice("--nemesis has churn"))
+    }
+
+    /// Refuses unless scripts may fire one fault after the other.
+    pub(in crate::campaign) fn require_scripts(&self) -> Result<(), Refusal> {
+        self.require_open_faults()?;
+        let is_limited =
+            self.given.scenario_file.as_ref().is_some_and(|file| has_key(file, "nemesis.max_faults"))
+                || self.given.replaced_keys.iter().any(|key| key == "nemesis.max_faults");
+        require(!is_limited, Refusal::Choice("max_faults is given"))?;
+        require(self.given.load.availability.is_none(), Refusal::Choice("--availability is given"))?;
+        require(self.given.workload != command::NAME, Refusal::System("the command is one long request"))
+    }
+
+    /// Refuses unless runs may differ in length. What `--set` adds may need the usual one, and so may a share of
+    /// successes.
+    pub(in crate::campaign) fn require_open_length(&self) -> Result<(), Refusal> {
+        require(self.given.load.time_limit.is_none(), Refusal::Choice("the time limit is given"))?;
+        require(self.given.load.availability.is_none(), Refusal::Choice("--availability is given"))?;
+        require(self.given.replaced_keys.is_empty(), Refusal::Choice("--set is given"))
+    }
+
+    /// Refuses unless the hunt may give a run a load of its own, apart from its rate.
+    pub(in crate::campaign) fn require_open_load(&self) -> Result<(), Refusal> {
+        require(self.given.workload != command::NAME, Refusal::System("the command is one long request"))?;
+        self.require_open_length()?;
+        require(self.given.scenario_file.is_none(), Refusal::Choice("a scenario file is given"))?;
+        require(self.largest().faults.is_empty(), Refusal::Choice("each run has an upgrade"))
+    }
+
+    /// Returns the rate of a run that would like this one. That of a system file is only the most that is sent.
+    pub(in crate::campaign) fn choose_rate(&self, wanted: f64) -> f64 {
+        match self.given.load.rate {
+            Some(rate) if self.is_rate_given() => rate,
+            Some(rate) => rate.min(wanted),
+            None => wanted,
+        }
+    }
+
+    /// Returns whether every run must have the usual rate.
+    pub(in crate::campaign) fn is_rate_given(&self) -> bool {
+        self.given.load.rate != self.given.nodes.servers().and_then(|deployment| deployment.clients.rate)
+    }
+
+    /// Returns the length of a run that would like this one, but can afford to idle only for so long.
+    pub(in crate::campaign) fn choose_length(&self, wanted: Span) -> Span {
+        if self.require_open_load().is_err() {
+            return self.time_limit;
+        }
+        let affordable = self.measured.calm.measure_cost().to_affordable_time();
+        self.given.faults.delay.unwrap_or_default() + wanted.min(affordable).max(self.time_limit)
+    }
+
+    /// Returns the scenario of some settings, with this load.
+    pub(in crate::campaign) fn load(
+        &self,
+        mut settings: Settings,
+        time_limit: Span,
+        rate: f64,
+    ) -> Result<TimedScenario, Failure> {
+        settings.load.time_limit = Some(time_limit);
+        settings.load.rate = Some(rate);
+        let interval = *settings.faults.interval.get_or_insert(self.basis.unit);
+        let default_delay = Span::from_nanos((interval.as_nanos() / 2).min(time_limit.as_nanos() / 8));
+        let delay = *settings.faults.delay.get_or_insert(default_delay);
+        let scenario = (self.hunt.load)(&settings)?;
+        let delay = scenario.nemesis.as_ref().map_or(delay, |nemesis| nemesis.delay);
+        Ok(TimedScenario { scenario, time_limit, delay, rate })
+    }
+
+    /// Returns a scenario whose faults all come from scripts.
+    pub(in crate::campaign) fn load_for_scripts(
+        &self,
+        time_limit: Span,
+        rate: f64,
+    ) -> Result<TimedScenario, Failure> {
+        // The nemesis implies the ranges of the load, so it is loaded, too.
+        let mut timed = self.load_with_steps(self.given.clone(), time_limit, rate)?;
+        timed.scenario.nemesis = None;
+        Ok(timed)
+    }
+
+    /// Like [`load`](Planner::load), but a fault can come between any two steps.
+    pub(super) fn load_with_steps(
+        &self,
+        mut settings: Settings,
+        time_limit: Span,
+        rate: f64,
+    ) -> Result<TimedScenario, Failure> {
+        separate_steps(&mut settings);
+        // Nodes that must survive slow links must also survive messages that overtake each other.
+        let is_latency_drawn = self.given.network.mean_latency != settings.network.mean_latency;
+        if is_latency_drawn && self.basis.kinds.contains(&NemesisKind::Slow) {
+            settings.network.latency_shape.get_or_insert(LatencyShape::Exponential);
+        }
+        self.load(settings, time_limit, rate)
+    }
+
+    fn load_usual(&self, size: Size) -> Result<TimedScenario, Failure> {
+        let mut time_limit = self.time_limit;
+        if self.require_open_length().is_ok() {
+            let has_upgrade =
+                self.given.nodes.system_file().is_some_and(|file| file.to_upgrade(time_limit).is_some());
+            let short = Span::from_nanos(self.basis.unit.as_nanos().saturating_mul(SHORT_INTERVALS));
+            time_limit = match size {
+                Size::Short if !has_upgrade => time_limit
+                    .min(short + self.given.faults.delay.unwrap_or_default())
+                    .max(limit_of_file(&self.given)),
+                Size::Short | Size::Medium => time_limit,
+                Size::Long | Size::Dense => time_limit + time_limit,
+            };
+        }
+        let is_costly = self.given.nodes.servers().is_some();
+        let is_sparse = is_costly && self.given.load.rate.is_none();
+        let rate = if size == Size::Dense && is_sparse { DENSE_FACTOR * self.rate } else { self.rate };
+
+        let mut settings = self.given.clone();
+        settings.load.batch =
+            Some(if is_sparse && size != Size::Dense { SMALL_BATCH_SIZES } else { BATCH_SIZES });
+        let usual = self.load(settings, time_limit, rate)?;
+        Ok(if is_costly && size != Size::Dense { self.with_few_clients(usual) } else { usual })
+    }
+
+    /// Keeps the least number of clients with which requests can overlap, unless the user has chosen a range. Each
+    /// client is a process.
+    pub(in crate::campaign) fn with_few_clients(&self, mut timed: TimedScenario) -> TimedScenario {
+        let is_given = self.given.load.varies
+            || self.given.scenario_file.is_some()
+            || !self.given.replaced_keys.is_empty();
+        if let Some(ranges) = &mut timed.scenario.load_ranges
+            && !is_given
+        {
+            ranges.concurrency = ranges.concurrency.map(|[least, _]| [least.max(2); 2]);
+        }
+        timed
+    }
+}
+
+fn limit_of_file(settings: &Settings) -> Span {
+    settings.nodes.system_file().and_then(|file| file.time_limit).unwrap_or_default()
+}
+
+fn list_arrivals(tasks: &[UsualTask]) -> impl Iterator<Item = Arrival> {
+    let steps = tasks.iter().flat_map(|task| &task.steps);
+    steps.filter_map(
+        |(step, _)| if let StepEvent::Arrival(arrival) = step.event { Some(arrival) } else { None },
+    )
+}
+
+/// Returns the kinds of TCP that the hunt would draw by default, if the system has used only UDP.
+fn list_needless_kinds(hunt: &Hunt<'_>, given: &Settings, tasks: &[UsualTask]) -> Vec<NemesisKind> {
+    let transports = Vec::from_iter(list_arrivals(tasks).map(|arrival| arrival.transport));
+    let is_only_udp =
+        !transports.is_empty() && transports.iter().all(|transport| *transport == Transport::Datagram);
+    let is_chosen = !hunt.named_kinds.iter().all(kinds::is_strategy)
+        || kinds::has_all(given)
+        || given.nodes.system_file().is_some_and(|file| !file.faults.kinds.is_empty());
+    if !is_only_udp || is_chosen {
+        return Vec::new();
+    }
+    kinds::to_drawn(given).into_iter().filter(|kind| TCP_KINDS.contains(kind)).collect()
+}

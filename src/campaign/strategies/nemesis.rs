@@ -1,0 +1,74 @@
+//! The scenario's own nemesis, whose faults mostly respond to events. It is the only strategy if the user has chosen
+//! how faults are combined.
+
+use crate::campaign::plan::deal::{Size, Turn};
+use crate::campaign::plan::placement::place_around_faults;
+use crate::campaign::plan::planner::Planner;
+use crate::campaign::plan::{Basis, PlannedRun};
+use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::run::Protocol;
+use crate::sim::fault::{Nemesis, NemesisKind};
+
+pub(in crate::campaign) const NAME: &str = "nemesis";
+
+/// Its first runs are as long as the later ones of a swarm, because its faults wait for recoveries.
+const HEAD_START: u64 = 3;
+
+struct OwnNemesis {
+    /// Whether its swarms are left to the strategy of that name, because restarts are costly.
+    only_reacts: bool,
+    /// Whether its long runs have the variants of the scenario.
+    is_varied: bool,
+}
+
+pub(super) fn offer(planner: &Planner<'_>) -> Offer {
+    let is_open = planner.require_open_faults().is_ok();
+    let nemesis = planner.largest().nemesis.clone().unwrap_or_default();
+    let has_only_long_outages =
+        planner.basis.kinds.is_empty() && nemesis.kinds.contains(&NemesisKind::LongOutage);
+    require(!has_only_long_outages, Refusal::System("long outages have runs of their own"))?;
+
+    let kinds = [&planner.basis.kinds[..], &[NemesisKind::Reactive]].concat();
+    let can_react = Nemesis { kinds, ..nemesis }.validation_error().is_none();
+    Ok(Box::new(OwnNemesis {
+        only_reacts: is_open && can_react && planner.given.nodes.has_disks(),
+        is_varied: is_open,
+    }))
+}
+
+/// Returns the run with the largest load.
+pub(in crate::campaign) fn to_largest_run(basis: &Basis, protocol: &dyn Protocol, seed: u64) -> PlannedRun {
+    OwnNemesis { only_reacts: false, is_varied: false }.to_sized_run(basis, protocol, seed, Size::Dense)
+}
+
+impl OwnNemesis {
+    fn to_sized_run(&self, basis: &Basis, protocol: &dyn Protocol, seed: u64, size: Size) -> PlannedRun {
+        let mut run = match size {
+            Size::Long if self.is_varied => basis.begin_variant(basis.usual(size), seed, size),
+            _ => basis.begin(basis.usual(size), seed, size),
+        };
+        basis.add_opening(&mut run);
+        let load_end = run.to_time(100);
+        if let Some(nemesis) = &mut run.scenario.nemesis
+            && self.only_reacts
+        {
+            nemesis.kinds.retain(|kind| *kind != NemesisKind::Swarm);
+            return run.accompany(basis, protocol, load_end);
+        }
+        if basis.places_requests {
+            place_around_faults(protocol, &mut run.scenario, run.time_limit, load_end);
+        }
+        run
+    }
+}
+
+impl Strategy for OwnNemesis {
+    fn share(&self) -> u32 {
+        if self.only_reacts { 4 } else { 10 }
+    }
+
+    fn to_run(&self, basis: &Basis, protocol: &dyn Protocol, turn: Turn) -> PlannedRun {
+        let head_start = if self.only_reacts { HEAD_START } else { 0 };
+        self.to_sized_run(basis, protocol, turn.seed, Size::after(turn.in_cycle + head_start))
+    }
+}
