@@ -16,7 +16,7 @@ use super::hunt_result::HuntResult;
 use super::known::Sorter;
 use super::plan::Plan;
 use super::progress::now;
-use super::runner::{Batch, BatchEnd, StopReason};
+use super::runner::{Batch, BatchEnd, Deadlines, StopReason};
 use super::settings::Settings;
 use super::stored_hunt;
 use super::subject::Subject;
@@ -79,6 +79,8 @@ pub(crate) struct EndedHunt {
     pub(crate) seeds: Range<u64>,
     /// When the first of them had ended.
     pub(crate) first_result_at: Option<Instant>,
+    /// Whether the time was over before that.
+    pub(crate) is_out_of_time: bool,
     /// Remarks for the user, such as why a failure could not be shrunk.
     pub(crate) notes: Vec<String>,
     /// An error if a file could not be written.
@@ -180,6 +182,8 @@ impl Hunt<'_> {
 
     /// Shrinks the failures, and stores the result.
     fn finish(&self, journal: &Mutex<Journal<'_>>, seeds: Range<u64>) -> EndedHunt {
+        let is_out_of_time =
+            seeds.is_empty() && self.batch.abandonment.is_some_and(Deadlines::is_too_late_for_first_runs);
         let examiner = Examiner {
             sorter: self.to_sorter(),
             folder: self.folder,
@@ -209,6 +213,7 @@ impl Hunt<'_> {
             first_failure,
             seeds,
             first_result_at: journal.first_result_at,
+            is_out_of_time,
             notes: examined.notes,
             status,
         }

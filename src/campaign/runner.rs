@@ -31,6 +31,12 @@ pub(crate) struct Deadlines {
     pub(crate) later_runs: Option<Instant>,
 }
 
+impl Deadlines {
+    pub(crate) fn is_too_late_for_first_runs(self) -> bool {
+        self.first_runs.is_some_and(|at| now() >= at)
+    }
+}
+
 /// Returns the seeds of `--for` without `--seeds`.
 pub(crate) fn seeds_from(first: u64) -> Range<u64> {
     first.min(u64::MAX - 1)..u64::MAX
@@ -219,6 +225,15 @@ mod tests {
         let result =
             Batch { abandonment: Some(Deadlines::default()), ..batch }.run(run, |_| true, |_| Ok(()));
         assert_eq!(result.unwrap(), (BatchEnd::Stopped(StopReason::FailFast), 1));
+    }
+
+    #[test]
+    fn a_later_run_is_abandoned_at_a_deadline_that_spares_the_first() {
+        let abandonment = Some(Deadlines { first_runs: None, later_runs: Some(now()) });
+        let batch =
+            Batch { abandonment, ..Batch::of_seeds(0..10, Some(2), EarlyStop::default(), &NO_INTERRUPT) };
+        let result = batch.run(|_| Ok(rumormill_core::internal::check_abandonment()), |_| false, |_| Ok(()));
+        assert_eq!(result.unwrap(), (BatchEnd::Stopped(StopReason::For), 1));
     }
 
     #[test]

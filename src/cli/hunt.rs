@@ -207,13 +207,14 @@ fn run_hunt(
         abandon: &abandon,
         interrupt,
     };
-    let EndedHunt { result, first_failure, seeds, first_result_at, notes, status } = hunt.run(empty)?;
+    let EndedHunt { result, first_failure, seeds, first_result_at, is_out_of_time, notes, status } =
+        hunt.run(empty)?;
 
     for note in &notes {
         print_note(note);
     }
     let mut commands = Vec::new();
-    let is_cut_short = result.find_obstacle() == Some(Obstacle::TooLittleTime);
+    let is_cut_short = is_out_of_time && result.complete;
     let needed = first_result_at.or(is_cut_short.then(now)).map_or(Duration::ZERO, |at| at - started_at);
     let mut next_duration = duration;
     if is_cut_short || (stop.duration.is_some() && !duration.is_zero() && needed > with_grace(duration)) {
@@ -241,7 +242,12 @@ fn run_hunt(
     {
         commands.push(Row::text("all steps", &text));
     }
-    if result.settings.is_none() && result.complete && !result.failures.is_empty() && !stop.fail_fast {
+    if result.settings.is_none()
+        && !is_cut_short
+        && result.complete
+        && !result.failures.is_empty()
+        && !stop.fail_fast
+    {
         commands
             .push(Row::warning("no faults were tried, because a run without them fails and passes no check"));
     }

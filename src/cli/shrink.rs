@@ -98,7 +98,8 @@ pub(super) fn shrink(
     result.into_status().and(page_result).map(|()| 0)
 }
 
-/// Returns `NAME.small.json` for `NAME.json`. If the name says "small" already, it gets a number from 2 on.
+/// Returns `NAME.small.json` for `NAME.json`. If the name says "small" already, it gets the next number
+/// that no file has.
 fn to_small_path(input: &Path) -> PathBuf {
     let stem = input.file_stem().map(from_os).unwrap_or_default();
     let numbered = stem.rsplit_once('-').and_then(|(name, number)| Some((name, number.parse::<u32>().ok()?)));
@@ -106,7 +107,9 @@ fn to_small_path(input: &Path) -> PathBuf {
     if name.rsplit('.').next() != Some(SMALL) {
         return input.with_extension(format!("{SMALL}.json"));
     }
-    input.with_file_name(to_path(&format!("{name}-{}.json", u64::from(number) + 1)))
+    let to_numbered = |number: u64| input.with_file_name(to_path(&format!("{name}-{number}.json")));
+    let mut paths = (u64::from(number) + 1..).map(to_numbered);
+    paths.find(|path| !path.exists()).expect("not every numbered file exists")
 }
 
 /// Returns the report of the smallest run as `run --json` prints it, with the keys of the search.

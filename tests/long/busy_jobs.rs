@@ -44,9 +44,10 @@ fn a_hunt_has_the_same_result_with_any_number_of_jobs() {
 #[test]
 fn the_time_of_a_hunt_holds_if_the_boot_or_the_preparation_takes_longer() {
     let Some(workspace) = system(ENDLESS) else { return };
-    for prepare in [String::new(), format!("prepare = '{ENDLESS}'\n")] {
-        workspace.write("rumormill.toml", format_system(ENDLESS) + &prepare);
-        let output = run(&workspace, "hunt --for 0.1s --jobs 2");
+    let prepare = format!("prepare = '{ENDLESS}'\n");
+    for (prepare, option) in [("", ""), (&prepare, ""), ("", "--log-stderr")] {
+        workspace.write("rumormill.toml", format_system(ENDLESS) + prepare);
+        let output = run(&workspace, &format!("hunt {option} --for 0.1s --jobs 2"));
         assert_says(&output, 2, &["the time was over", "--for is too short"]);
         assert!(output.row("go on").contains("--jobs 2 --seed 0 --for "), "{output:?}");
     }
@@ -88,6 +89,17 @@ fn a_hunt_names_the_setting_that_a_failure_needs_and_logs_its_run() {
     let output = run(&workspace, "hunt --seeds 0..12 --fail-fast --log-stderr --logs logs");
     assert_says(&output, 1, &["needs kills, SLOTS=2", "[no faults] 0.000s cache: starts", "[failure 1] "]);
     assert!(workspace.read("logs/failure-1/cache.log").contains("BUG"));
+}
+
+#[test]
+fn a_setting_is_not_needed_only_because_another_value_has_an_earlier_failure() {
+    let Some(workspace) = system(BAD_RESTART) else { return };
+    let found = run(&workspace, "hunt --seeds 0..12 --fail-fast --budget 0s --json").json();
+    workspace.write("rumormill.toml", format_system(&format!("test $SLOTS = 2 || exit 1; {BAD_RESTART}")));
+
+    let file = found["failures"][0]["file"].as_str().unwrap();
+    let search = run(&workspace, &format!("shrink {file} --json")).json()["search"].take();
+    assert!(search["is_minimal"] == true && search["needs"] == serde_json::json!([]), "{search}");
 }
 
 #[test]

@@ -1,12 +1,12 @@
 //! Makes the runs of the calibration, several at a time. It does not know what they measure.
 
-use rumormill_core::internal::Lookahead;
+use rumormill_core::internal::{Lookahead, with_abandonment};
 
 use crate::base::time::Span;
 use crate::campaign::hunt::{Hunt, MeasuredRun};
 use crate::campaign::pace::RequestLog;
 use crate::campaign::plan::planner::separate_steps;
-use crate::campaign::progress::now;
+use crate::campaign::runner::Deadlines;
 use crate::campaign::settings::Settings;
 use crate::failure::Failure;
 use crate::scenario::Scenario;
@@ -47,7 +47,10 @@ impl Trial {
     /// Makes the run once more to log it, if the hunt logs anything.
     pub(super) fn log(&self, hunt: &Hunt<'_>, settings: &Settings) -> Result<(), Failure> {
         if !hunt.logs.is_empty() {
-            hunt.logs.log_run(hunt.subject.protocol, &self.to_scenario(hunt, settings)?);
+            let scenario = self.to_scenario(hunt, settings)?;
+            let deadlines = hunt.batch.abandonment.unwrap_or_default();
+            let log = || hunt.logs.log_run(hunt.subject.protocol, &scenario);
+            with_abandonment(move || deadlines.is_too_late_for_first_runs(), log);
         }
         Ok(())
     }
@@ -85,14 +88,15 @@ impl<'scope, 'env> Trials<'scope, 'env> {
 
     /// Returns the result of a trial. Meanwhile, spare jobs make the trials that are `likely` to follow.
     pub(super) fn take(&mut self, trial: &Trial, likely: &[Trial]) -> TrialResult {
-        let deadline = self.hunt.batch.abandonment.and_then(|deadlines| deadlines.first_runs);
         loop {
-            let is_late = deadline.is_some_and(|at| now() >= at);
-            if is_late || self.hunt.interrupt.is_set() {
+            if self.hunt.interrupt.is_set() {
                 return Ok(None);
             }
             if let Some(index) = self.ended.iter().position(|(other, _)| other == trial) {
                 return self.ended.swap_remove(index).1;
+            }
+            if self.hunt.batch.abandonment.is_some_and(Deadlines::is_too_late_for_first_runs) {
+                return Ok(None);
             }
 
             let mut wanted = vec![trial.clone()];

@@ -3,8 +3,11 @@
 use serde_json::Value;
 
 use super::shrink::SearchEnd;
+use crate::campaign::tally::Cause;
+use crate::report::failures::has_judged;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
+use crate::workload::Verdict;
 
 /// Returns words such as "SLOTS=2" for each variable that has another listed value without the failure.
 ///
@@ -18,10 +21,14 @@ pub(super) fn list_needed_settings(
 ) -> Vec<String> {
     let Some(system) = &scenario.system else { return Vec::new() };
     let failure = summary.fingerprint(scenario);
+    let kind = Cause::of_failure(scenario, summary).kind;
     let is_cured_by = |name: &str, value: &Value| {
         let mut other = scenario.clone();
         other.system.get_or_insert_default().settings.insert(name.to_owned(), value.clone());
-        protocol.run_without_digest(&other).fingerprint(&other) != failure
+        let result = protocol.run_without_digest(&other);
+        result.verdict != Verdict::Unknown
+            && result.fingerprint(&other) != failure
+            && has_judged(&result, &kind)
     };
 
     let mut needs = Vec::new();

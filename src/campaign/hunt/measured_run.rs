@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, WarningTopic, lock_driver,
+    ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, WarningTopic, lock_driver, with_abandonment,
 };
 
 use super::repetition::Repetition;
@@ -246,7 +246,8 @@ fn measure(
         if !planned.scripts.is_empty() {
             explicit.scenario.faults.clone_from(&summary.faults);
         }
-        run.add_failures(sorter, &explicit, &summary);
+        // A failure that was found in time counts, however long the runs take that sort it.
+        with_abandonment(|| false, || run.add_failures(sorter, &explicit, &summary));
     }
     if run.outcome.verdict == Verdict::Unknown {
         run.outcome.cause.message += &format!(" ({name})");

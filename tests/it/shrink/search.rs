@@ -161,6 +161,9 @@ fn the_json_of_a_search_names_its_file_whose_name_says_small_only_once() {
         assert!(result["saved"][0] == *input && result["verdict"] == "fail", "{result}");
         assert!(result["search"]["after"]["requests"] == 1 && result["search"]["is_minimal"] == true);
     }
+
+    let again = workspace.run(["shrink", "lossy-without-repair.small.json", "--json"]).json();
+    assert_eq!(again["saved"][0], "lossy-without-repair.small-4.json", "no file is overwritten");
 }
 
 #[test]

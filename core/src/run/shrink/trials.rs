@@ -135,7 +135,9 @@ impl<'a> Trials<'a> {
 impl CandidateRunner<'_> {
     /// Returns the outcome of a candidate, or `None` if its run was interrupted or abandoned.
     pub(super) fn run(&self, key: u64, candidate: &Scenario) -> Option<Option<Failed>> {
-        let has_passed_as_control = lock(self.fault_free).get(&key) == Some(&true);
+        // A system runs all the same, because later candidates need its probe.
+        let has_passed_as_control =
+            candidate.system.is_none() && lock(self.fault_free).get(&key) == Some(&true);
         if has_passed_as_control || (self.is_connected && !is_connected(candidate)) {
             return Some(None);
         }
