@@ -46,6 +46,9 @@ use crate::test_mode::extend_in_tests;
 /// Real time of a hunt that has no seeds.
 const DEFAULT_DURATION: Duration = Duration::from_secs(300);
 
+/// The shortest `--for` that may end a hunt before its first run. No program is that quick, so less means one run.
+const MIN_HELD_DURATION: Duration = Duration::from_secs(1);
+
 /// Height of the diagram of the first failure, in lines.
 const DIAGRAM_LINES: usize = 22;
 
@@ -180,8 +183,8 @@ fn run_hunt(
     if is_endless(&seeds) || stop.duration.is_some() {
         let duration = extend_in_tests(duration);
         deadlines.later_runs = Some(started_at + with_grace(duration));
-        // Only a time that the user has chosen may leave a hunt without a result. With 0s it makes one run.
-        if subject.program.is_some() && stop.duration.is_some() && !duration.is_zero() {
+        // Only a time that the user has chosen may leave a hunt without a result.
+        if subject.program.is_some() && stop.duration.is_some_and(|given| given >= MIN_HELD_DURATION) {
             deadlines.first_runs = deadlines.later_runs;
         }
         stop.duration = Some(duration.saturating_sub(now() - started_at));

@@ -47,7 +47,7 @@ fn the_time_of_a_hunt_holds_if_the_boot_or_the_preparation_takes_longer() {
     let prepare = format!("prepare = '{ENDLESS}'\n");
     for (prepare, option) in [("", ""), (&prepare, ""), ("", "--log-stderr")] {
         workspace.write("rumormill.toml", format_system(ENDLESS) + prepare);
-        let output = run(&workspace, &format!("hunt {option} --for 0.1s --jobs 2"));
+        let output = run(&workspace, &format!("hunt {option} --for 1s --jobs 2"));
         assert_says(&output, 2, &["the time was over", "--for is too short"]);
         assert!(output.row("go on").contains("--jobs 2 --seed 0 --for "), "{output:?}");
     }

@@ -349,12 +349,12 @@ fn some_seeds_are_stress_runs_unless_the_load_is_given() {
         run(&workspace, &format!("hunt --nemesis pause --budget 0s --seed {seed} {options}"))
     };
     let (seed, stressed) =
-        find_seed(2, &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
+        find_seed(3, &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
     assert_eq!(stressed.code, 2, "{stressed:?}");
 
     let failure = &hunt(seed, "--env MOST=190 --json").json()["failures"][0];
     assert_eq!([&failure["seed"], &failure["faults"]], [&json!(seed), &json!([])]);
-    assert_eq!(hunt(seed, "--env MOST=190 --rate 5 --json").json()["failures"], json!([]));
+    assert_eq!(hunt(seed, "--env MOST=190 --rate 5 --time-limit 5 --json").json()["failures"], json!([]));
     assert!((1..10).any(|seed| hunt(seed, "--env MOST=190 --json").json()["failures"] == json!([])));
 }
 
