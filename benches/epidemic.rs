@@ -1,7 +1,9 @@
-//! Benchmark of the epidemic model: nanoseconds per push in simulated trials, and milliseconds for exact results.
+//! Benchmark of the epidemic model: nanoseconds per push in simulated trials, and milliseconds for exact
+//! results.
 //!
-//! `cargo bench --bench epidemic [NODES... | tiny]`. Each figure is the minimum of several runs on one thread, because the machines are noisy.
-//! The number of rounds is chosen so that trials rarely inform all nodes before the end. So every counted push is really simulated.
+//! `cargo bench --bench epidemic [NODES... | tiny]`. Each figure is the minimum of several runs on one
+//! thread, because the machines are noisy. The number of rounds is chosen so that trials rarely inform all
+//! nodes before the end. So every counted push is really simulated.
 #![expect(
     clippy::print_stdout,
     clippy::disallowed_methods,

@@ -1,7 +1,9 @@
-//! Runs the program on inputs of size 1 and size 10, and prints CPU time, peak memory and their ratios: the table of docs/measurements/speed.md.
+//! Runs the program on inputs of size 1 and size 10, and prints CPU time, peak memory and their ratios: the
+//! table of docs/measurements/speed.md.
 //!
-//! `cargo bench --bench growth [tiny] [ROW...]`. With `tiny`, each input is small and runs once, which only shows that the benchmark works.
-//! It reads `/proc`, so it needs Linux. For the row `connections`, this program is also the node.
+//! `cargo bench --bench growth [tiny] [ROW...]`. With `tiny`, each input is small and runs once, which only
+//! shows that the benchmark works. It reads `/proc`, so it needs Linux. For the row `connections`, this
+//! program is also the node.
 #![expect(
     clippy::print_stdout,
     clippy::disallowed_methods,
@@ -212,7 +214,8 @@ fn write_links(folder: &Path, count: u32) -> Result<()> {
     Ok(fs::write(folder.join("links.json"), scenario.to_string())?)
 }
 
-/// Serves the workload `echo`. At its first request, n0 opens `count` connections to n1, and both keep them open.
+/// Serves the workload `echo`.
+/// At its first request, n0 opens `count` connections to n1, and both keep them open.
 fn serve_echo(count: usize) -> Result<()> {
     let listener = TcpListener::bind("0.0.0.0:7000")?;
     std::thread::spawn(move || listener.incoming().collect::<Vec<_>>());

@@ -1,8 +1,10 @@
-//! Tests real programs in virtual time, and prints their ptrace stops and CPU time: the table of docs/measurements/languages.md.
+//! Tests real programs in virtual time, and prints their ptrace stops and CPU time: the table of
+//! docs/measurements/languages.md.
 //!
-//! `cargo bench --bench stops -- [tiny] [--against=PROGRAM] [ROW...]`. `PROGRAM` is another rumormill, by its absolute path. It runs each
-//! test in turns with this one, and must get the same digest. With `tiny`, each test is short and runs once, and servers run only if they
-//! are named; that only shows that the benchmark works. A row is skipped if its programs are not installed. It needs Linux on x86-64.
+//! `cargo bench --bench stops -- [tiny] [--against=PROGRAM] [ROW...]`. `PROGRAM` is another rumormill, by its
+//! absolute path. It runs each test in turns with this one, and must get the same digest. With `tiny`, each
+//! test is short and runs once, and servers run only if they are named; that only shows that the benchmark
+//! works. A row is skipped if its programs are not installed. It needs Linux on x86-64.
 #![expect(clippy::print_stdout, reason = "a benchmark runs programs and prints a table")]
 
 use std::error::Error;
@@ -165,7 +167,8 @@ fn print_row(row: &Row, measurements: &[Measurement]) {
     println!();
 }
 
-/// Runs a row's test `runs` times with each rumormill in turns. Returns the run of each with the least CPU time.
+/// Runs a row's test `runs` times with each rumormill in turns.
+/// Returns the run of each with the least CPU time.
 fn measure(row: &Row, programs: &[String], seconds: u32, runs: u32) -> Result<Vec<Measurement>> {
     let scratch = tempfile::tempdir()?;
     let [shared, own] = row.options;
@@ -240,7 +243,8 @@ fn run_once(command: &mut Command) -> Result<Measurement> {
     })
 }
 
-/// Runs a command, and returns its stdout and stderr. Exit code 2 is accepted, because a short test may have too few answers for a verdict.
+/// Runs a command, and returns its stdout and stderr.
+/// Exit code 2 is accepted, because a short test may have too few answers for a verdict.
 fn read_output(command: &mut Command) -> Result<(String, String)> {
     let output = command.output()?;
     let (stdout, stderr) = (String::from_utf8(output.stdout)?, String::from_utf8(output.stderr)?);

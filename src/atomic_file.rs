@@ -1,7 +1,7 @@
 //! Atomic file writes: the text goes to a temporary file in the same folder, which then replaces the target.
 //!
-//! If the disk is full or the process is killed, the previous content stays, and there is never an empty or partial file.
-//! A target that is not a regular file (a pipe, a terminal, /dev/null) is written directly.
+//! If the disk is full or the process is killed, the previous content stays, and there is never an empty or
+//! partial file. A target that is not a regular file (a pipe, a terminal, /dev/null) is written directly.
 
 use std::fs::{File, Metadata, OpenOptions, Permissions};
 use std::io::{self, ErrorKind, Write};
@@ -49,7 +49,8 @@ impl Draft {
                 },
             },
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
-            // Leave two special cases to `File::create`: it follows a dangling symbolic link, and rejects a path that ends with a slash.
+            // Leave two special cases to `File::create`: it follows a dangling symbolic link, and rejects a
+            // path that ends with a slash.
             Err(_) if path.is_symlink() || path.as_os_str().as_encoded_bytes().ends_with(b"/") => {
                 write_directly(File::create(path)?)
             }
@@ -57,7 +58,8 @@ impl Draft {
         }
     }
 
-    /// Creates a hidden temporary file next to `path`. `permissions` are those of the existing target, if there is one.
+    /// Creates a hidden temporary file next to `path`.
+    /// `permissions` are those of the existing target, if there is one.
     fn with_temp_file(path: PathBuf, permissions: Option<Permissions>) -> io::Result<Draft> {
         let create = |number: u32| {
             let name = format!(".rumormill-{}-{number}.part", std::process::id());
@@ -115,7 +117,8 @@ impl Drop for Draft {
     }
 }
 
-/// Returns stdout or stderr if `target` is that same file, as with /dev/stdout. Replacing the file would lose printed output.
+/// Returns stdout or stderr if `target` is that same file, as with /dev/stdout.
+/// Replacing the file would lose printed output.
 #[cfg(unix)]
 fn stdout_or_stderr(target: &Metadata) -> Option<File> {
     use std::os::fd::AsFd as _;

@@ -1,8 +1,8 @@
 //! Many runs of one subject: the engine of `test`, `hunt`, `sweep` and `regress`.
 //!
 //! It parses no command line and prints nothing. Commands give it settings, and render what it returns.
-//! [`settings`] become a [`plan`], which gives each seed its scenario. The [`runner`] runs those, the [`tally`] gives their verdict, and
-//! [`findings`] groups, saves and shrinks those that fail.
+//! [`settings`] become a [`plan`], which gives each seed its scenario. The [`runner`] runs those, the
+//! [`tally`] gives their verdict, and [`findings`] groups, saves and shrinks those that fail.
 
 mod calibration;
 pub(crate) mod difference;

@@ -53,7 +53,8 @@ pub(crate) fn cancel_all(cause: Shortage) {
 /// The cancellation token of one run, or of one wait for a program.
 #[derive(Debug)]
 pub(crate) struct Cancellation {
-    /// Only runs that began before the signal are cancelled. Later runs are needed to print the partial results.
+    /// Only runs that began before the signal are cancelled.
+    /// Later runs are needed to print the partial results.
     began_before_signal: bool,
 }
 

@@ -1,5 +1,6 @@
-//! Servers and their clients: which commands run where, and what checks them. A system file, `rumormill.toml`, has this form, and
-//! `--server` and `--client` are a short way to write one with a single role.
+//! Servers and their clients: which commands run where, and what checks them. A system file,
+//! `rumormill.toml`, has this form, and `--server` and `--client` are a short way to write one with a single
+//! role.
 //!
 //! This module starts nothing. The comments of the fields are the descriptions in the file's JSON Schema.
 
@@ -78,7 +79,8 @@ pub(crate) struct Deployment {
     pub(crate) disk_size: Option<String>,
     /// Number of processors that the programs of each node see, from 1 to 64. The default is 1.
     pub(crate) processors: Option<u32>,
-    /// The files and folders of the machine that programs really change. At all other paths they change a copy of their own.
+    /// The files and folders of the machine that programs really change.
+    /// At all other paths they change a copy of their own.
     pub(crate) real_paths: Vec<String>,
     /// Variables for all commands.
     #[schemars(with = "BTreeMap<String, Scalar>")]
@@ -114,7 +116,8 @@ pub(crate) struct Deployment {
 pub(crate) struct Role {
     /// The server. Without one, a node only has a disk, and the clients that talk to it run on it.
     pub(crate) run: Option<String>,
-    /// Is repeated on each node until it succeeds. Without it, a server is ready 1 s after it listens on a port.
+    /// Is repeated on each node until it succeeds.
+    /// Without it, a server is ready 1 s after it listens on a port.
     pub(crate) ready: Option<String>,
     /// Runs when the role's nodes are ready: on the first one or, without a server, on each.
     pub(crate) setup: Option<String>,
@@ -122,7 +125,8 @@ pub(crate) struct Role {
     pub(crate) prepare: Option<String>,
     /// The server after a rolling upgrade, which begins in every `test` after a quarter of `time_limit`.
     pub(crate) upgrade: Option<String>,
-    /// Number of nodes, or a range such as [1, 3] from which each seed draws. Their names are the role's with a number from 0.
+    /// Number of nodes, or a range such as [1, 3] from which each seed draws.
+    /// Their names are the role's with a number from 0.
     pub(crate) count: Option<Count>,
     /// Further host names of the role's first node, such as "api.payments.test".
     pub(crate) aliases: Vec<String>,
@@ -146,7 +150,8 @@ pub(crate) struct Clients {
     pub(crate) run: Option<String>,
     /// In place of `run`: the port to which the built-in client sends HTTP requests.
     pub(crate) http: Option<u16>,
-    /// How often that client repeats a request that gets no response, or the status 5xx, 408 or 429. The default is 0.
+    /// How often that client repeats a request that gets no response, or the status 5xx, 408 or 429.
+    /// The default is 0.
     pub(crate) retries: u32,
     /// The headers of all its requests. Their values may have $ID, $KEY, and the names of `login` and [env].
     #[schemars(with = "BTreeMap<String, TextTemplate>")]
@@ -157,8 +162,8 @@ pub(crate) struct Clients {
     pub(crate) ok: Option<Statuses>,
     /// A value, such as "$.errors", whose presence in a response makes the outcome unknown.
     pub(crate) unless: Option<Selector>,
-    /// In place of `requests`: templates such as 'POST /orders {"key": "$ID"}', of which each request draws one. A list of
-    /// templates is a flow, which one client sends in order.
+    /// In place of `requests`: templates such as 'POST /orders {"key": "$ID"}', of which each request draws
+    /// one. A list of templates is a flow, which one client sends in order.
     send: Vec<Flow>,
     /// Templates of the requests that are sent after the faults, until they succeed.
     #[serde(rename = "final")]
@@ -179,7 +184,8 @@ pub(crate) struct Clients {
     pub(crate) rate: Option<f64>,
     /// How long a client may take for a request. The default is "5s".
     pub(crate) timeout: Option<Span>,
-    /// Whether a run fails if a client process stays broken after the faults, although a new one works. By default that is a warning.
+    /// Whether a run fails if a client process stays broken after the faults, although a new one works.
+    /// By default that is a warning.
     pub(crate) must_recover: bool,
     /// The words after `--` on the command line.
     #[serde(skip)]
@@ -216,7 +222,8 @@ pub(crate) struct Logs {
 pub(crate) struct FaultLimits {
     /// The roles whose nodes have faults. By default, all that are not spared.
     roles: Option<Vec<String>>,
-    /// The links that have faults, such as [["app", "db"], ["clients", "app"]]. By default, all links of these roles.
+    /// The links that have faults, such as [["app", "db"], ["clients", "app"]].
+    /// By default, all links of these roles.
     links: Option<Vec<[String; 2]>>,
     /// The kinds from which `--nemesis swarm` picks. "all" stands for all that apply.
     pub(crate) kinds: Vec<KindName>,
@@ -303,7 +310,8 @@ impl Deployment {
         self.patience.unwrap_or(Span::from_secs(600))
     }
 
-    /// Returns the time that a packet takes. Servers may answer each other forever, so between them time must pass.
+    /// Returns the time that a packet takes.
+    /// Servers may answer each other forever, so between them time must pass.
     pub(crate) fn latency(&self) -> Span {
         self.latency.unwrap_or(Span::from_millis(1))
     }
@@ -353,7 +361,8 @@ impl Deployment {
         self.role(self.served_role()).run.is_none()
     }
 
-    /// Returns the lowest id of a role. Each role has as many ids as its greatest count, in the order of the file.
+    /// Returns the lowest id of a role.
+    /// Each role has as many ids as its greatest count, in the order of the file.
     pub(crate) fn first_node(&self, role: RoleId) -> NodeId {
         NodeId(self.roles.values().take(role.0).map(|role| role.count().max).sum())
     }
@@ -403,7 +412,8 @@ impl Deployment {
         choices
     }
 
-    /// Returns the value of `[vary]` that a saved one stands for. A saved scenario may have the number 3.1 where the file has 3.10.
+    /// Returns the value of `[vary]` that a saved one stands for.
+    /// A saved scenario may have the number 3.1 where the file has 3.10.
     pub(crate) fn to_listed_value(&self, name: &str, saved: serde_json::Value) -> serde_json::Value {
         let listed = || self.vary.get(name).into_iter().flatten();
         if !saved.is_f64() || listed().any(|value| value.0 == saved) {

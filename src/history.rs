@@ -1,8 +1,10 @@
-//! Histories that were recorded elsewhere: reads their operations from a text, and judges them with the judges of runs.
+//! Histories that were recorded elsewhere: reads their operations from a text, and judges them with the
+//! judges of runs.
 //!
-//! `syntax` and `log_lines` find the entries of a text, `pairing` makes operations of them, and `order` puts those in order. `trace` reads
-//! our own traces. None of these knows a workload: `requests` translates the operations, and `judging` decides. No module here opens a file.
-//! What is ignored or assumed gets a warning or a note, and what is ambiguous is an error.
+//! `syntax` and `log_lines` find the entries of a text, `pairing` makes operations of them, and `order` puts
+//! those in order. `trace` reads our own traces. None of these knows a workload: `requests` translates the
+//! operations, and `judging` decides. No module here opens a file. What is ignored or assumed gets a warning
+//! or a note, and what is ambiguous is an error.
 
 use std::fmt;
 use std::rc::Rc;
@@ -105,7 +107,8 @@ pub(crate) struct Naming {
     pub(crate) has_nodes: bool,
     /// What the nodes stand for whose names are not those of the file.
     pub(crate) nodes: IndexMap<NodeId, String>,
-    /// The names of the clients by their numbers. Empty if the file has small numbers for them, which are kept.
+    /// The names of the clients by their numbers.
+    /// Empty if the file has small numbers for them, which are kept.
     pub(crate) clients: Vec<String>,
 }
 
@@ -247,7 +250,8 @@ fn quote_keys<'a>(keys: impl Iterator<Item = &'a str>) -> String {
     quoted.join(", ")
 }
 
-/// Returns the message of a JSON error without its position, which refers to a part of the file or to converted text.
+/// Returns the message of a JSON error without its position, which refers to a part of the file or to
+/// converted text.
 fn describe_json_error(error: &serde_json::Error) -> String {
     let position = format!(" at line {} column {}", error.line(), error.column());
     error.to_string().trim_end_matches(&position).to_owned()

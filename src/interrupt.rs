@@ -1,7 +1,7 @@
 //! Handles SIGINT, SIGTERM and SIGHUP, so that long commands can print and store their partial results.
 //!
-//! A command that makes many runs checks a flag between two runs. A single long run cannot check the flag. So it gets a thread of its
-//! own, while the calling thread waits for the end of the run or for a signal.
+//! A command that makes many runs checks a flag between two runs. A single long run cannot check the flag.
+//! So it gets a thread of its own, while the calling thread waits for the end of the run or for a signal.
 
 use std::any::Any;
 use std::io::{self, Write};
@@ -40,17 +40,20 @@ const EXIT_DELAY: Duration = Duration::from_secs(8);
 const ABANDON_DELAY: Duration = Duration::from_secs(4);
 /// How long to wait for more output from the worker thread after a signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
-/// Number of bytes that the worker buffers before it sends them, because each send costs as much as writing a hundred lines.
+/// Number of bytes that the worker buffers before it sends them, because each send costs as much as writing a
+/// hundred lines.
 const CHUNK_BYTES: usize = 1 << 18;
 
-/// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
+/// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not
+/// kill the process.
 pub(crate) fn ignore_file_size_signal() {
     #[cfg(unix)]
     // If the registration fails, the signal keeps its default action.
     let _ = flag::register(signal_hook::consts::SIGXFSZ, Arc::new(AtomicBool::new(false)));
 }
 
-/// Returns the signals that interrupt a command. SIGHUP is one of them only if /proc shows that it is not ignored, as it is under nohup(1).
+/// Returns the signals that interrupt a command.
+/// SIGHUP is one of them only if /proc shows that it is not ignored, as it is under nohup(1).
 fn list_signals() -> Vec<i32> {
     const SIGHUP: i32 = 1;
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
@@ -63,7 +66,8 @@ fn list_signals() -> Vec<i32> {
     }
 }
 
-/// Returns a flag that becomes true [`SIGNAL_DEBOUNCE`] after the first signal. `install` makes signals end the process once it is true.
+/// Returns a flag that becomes true [`SIGNAL_DEBOUNCE`] after the first signal.
+/// `install` makes signals end the process once it is true.
 #[cfg(unix)]
 fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
     use std::io::Read as _;
@@ -78,7 +82,8 @@ fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
         if signals.read_exact(&mut [0]).is_ok() {
             std::thread::sleep(SIGNAL_DEBOUNCE);
             thread_flag.store(true, Ordering::Relaxed);
-            // Runs that begin after the signal are not cancelled, because a report may need them. But they may never end.
+            // Runs that begin after the signal are not cancelled, because a report may need them.
+            // But they may never end.
             std::thread::sleep(EXIT_DELAY);
             if cancellation::has_run_programs() {
                 _ = writeln!(
@@ -116,13 +121,16 @@ impl Interrupt {
         interrupt
     }
 
-    /// Installs the handlers: the first signal sets the flag, and a further SIGINT or SIGTERM exits the process.
+    /// Installs the handlers: the first signal sets the flag, and a further SIGINT or SIGTERM exits the
+    /// process.
     ///
-    /// Signals within [`SIGNAL_DEBOUNCE`] count as one, because timeout(1) and job schedulers signal both a process and its group.
+    /// Signals within [`SIGNAL_DEBOUNCE`] count as one, because timeout(1) and job schedulers signal both a
+    /// process and its group.
     pub(crate) fn install() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt { stop: Arc::clone(&cancellation::IS_REQUESTED), started_at: now() };
         let to_failure = |error| Failure::io("signals cannot be caught", &error);
-        // The flag is registered before the other handlers, so that every signal that is caught sets the flag.
+        // The flag is registered before the other handlers, so that every signal that is caught sets the
+        // flag.
         for signal in list_signals() {
             flag::register(signal, Arc::clone(&interrupt.stop)).map_err(to_failure)?;
         }
@@ -134,7 +142,8 @@ impl Interrupt {
         Ok(interrupt)
     }
 
-    /// Installs handlers for SIGINT, SIGTERM and SIGHUP that only set the flag and never exit, so that the command can stop its nodes.
+    /// Installs handlers for SIGINT, SIGTERM and SIGHUP that only set the flag and never exit, so that the
+    /// command can stop its nodes.
     #[cfg(unix)]
     pub(crate) fn without_forced_exit() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt::new();
@@ -179,7 +188,8 @@ impl Interrupt {
         })
     }
 
-    /// Runs `work` on a worker thread and waits for it. If a signal arrives first, returns `None` and detaches the thread.
+    /// Runs `work` on a worker thread and waits for it.
+    /// If a signal arrives first, returns `None` and detaches the thread.
     pub(crate) fn run_interruptible<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -187,7 +197,8 @@ impl Interrupt {
         Ok(self.run_with_output(&mut io::sink(), move |_| work())?.result)
     }
 
-    /// Runs `work` like [`run_interruptible`](Interrupt::run_interruptible), and meanwhile copies each whole line that it writes to `out`.
+    /// Runs `work` like [`run_interruptible`](Interrupt::run_interruptible), and meanwhile copies each whole
+    /// line that it writes to `out`.
     pub(crate) fn run_with_output<T: Send + 'static>(
         &self,
         out: &mut dyn Write,
@@ -207,7 +218,8 @@ impl Interrupt {
         work: Box<dyn FnOnce(LineSender) -> Box<dyn Any + Send> + Send>,
     ) -> Result<WorkerOutput<Box<dyn Any + Send>>, Failure> {
         let (sender, chunks) = sync_channel::<Vec<u8>>(4);
-        // This clone keeps the channel open even if `work` drops its writer early. So `Disconnected` means that `work` has returned.
+        // This clone keeps the channel open even if `work` drops its writer early.
+        // So `Disconnected` means that `work` has returned.
         let keep_alive = sender.clone();
         let lines = LineSender { chunk: Vec::new(), sender, interrupt: self.clone() };
         let thread =
@@ -248,7 +260,8 @@ pub(crate) struct WorkerOutput<T> {
     pub(crate) write_result: io::Result<()>,
 }
 
-/// A buffered writer that sends whole lines from the worker thread over a channel. After a signal it discards new text.
+/// A buffered writer that sends whole lines from the worker thread over a channel.
+/// After a signal it discards new text.
 #[derive(Debug)]
 pub(crate) struct LineSender {
     chunk: Vec<u8>,

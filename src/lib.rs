@@ -1,9 +1,10 @@
-//! A deterministic simulator for clusters of state machines, such as Raft, Paxos or gossip. It runs a whole cluster in one process,
-//! and the same seed gives the same run.
+//! A deterministic simulator for clusters of state machines, such as Raft, Paxos or gossip.
+//! It runs a whole cluster in one process, and the same seed gives the same run.
 //!
-//! You write a [`Node`](node::Node): a state machine whose handlers do no I/O. The simulator runs a cluster of these nodes on a virtual
-//! clock. It drops messages, partitions the network and crashes nodes. A judge checks every response that clients received. A failing run
-//! can be reduced to the few events that cause the failure. The same node, unchanged, also runs as a process under
+//! You write a [`Node`](node::Node): a state machine whose handlers do no I/O. The simulator runs a cluster
+//! of these nodes on a virtual clock. It drops messages, partitions the network and crashes nodes. A judge
+//! checks every response that clients received. A failing run can be reduced to the few events that cause the
+//! failure. The same node, unchanged, also runs as a process under
 //! [Maelstrom](https://github.com/jepsen-io/maelstrom).
 //!
 //! `rumormill new --crate my-node` creates a crate with a node, a scenario and tests.
@@ -46,7 +47,8 @@
 //!
 //! # Run a scenario
 //!
-//! A scenario sets the number of nodes, the requests of the clients, and the faults. [`run::run_with_stories`] runs it:
+//! A scenario sets the number of nodes, the requests of the clients, and the faults.
+//! [`run::run_with_stories`] runs it:
 //!
 //! ```
 //! use rumormill::protocol::gossip::Gossip;
@@ -86,14 +88,16 @@
 //! | check that a node tolerates every combination of two faults | [`explore`], described in `docs/guides/explore.md` |
 //! | use your node with every command of the program | `cli::main` (feature `cli`, on by default) |
 //!
-//! These pages show what the guides use. Other public items stay available, but are hidden; `tests/public-interface.txt` lists them all.
+//! These pages show what the guides use.
+//! Other public items stay available, but are hidden; `tests/public-interface.txt` lists them all.
 //!
 //! # Versions
 //!
-//! Code that compiles with a released version also compiles with every later version: public paths, methods, fields, variants and trait
-//! impls stay, and traits get no new required items. An exhaustive `match` and a struct literal keep compiling,
-//! because only types that are `#[non_exhaustive]` or have private fields can grow. Later versions also read
-//! the files of released versions. `docs/reference/formats.md` has the complete promise.
+//! Code that compiles with a released version also compiles with every later version: public paths, methods,
+//! fields, variants and trait impls stay, and traits get no new required items. An exhaustive `match` and a
+//! struct literal keep compiling, because only types that are `#[non_exhaustive]` or have private fields can
+//! grow. Later versions also read the files of released versions. `docs/reference/formats.md` has the
+//! complete promise.
 #![cfg_attr(not(unix), expect(dead_code, unused_imports, reason = "programs can only be run on Unix"))]
 
 #[cfg(feature = "cli")]
@@ -156,13 +160,16 @@ pub use rumormill_core::{
 #[doc(hidden)]
 pub use rumormill_core::{hash, stdio, text, topology, watch, why};
 
-// Each module below shows some items by name, and keeps the other released ones hidden. Rustdoc ignores `doc(hidden)` on the re-exports
-// of another crate, so it would show internals and former names. `tests/public-interface.txt` lists all that these modules export.
+// Each module below shows some items by name, and keeps the other released ones hidden. Rustdoc ignores
+// `doc(hidden)` on the re-exports of another crate, so it would show internals and former names.
+// `tests/public-interface.txt` lists all that these modules export.
 
-/// The interface between a protocol and its host. Start with the trait [`Node`](node::Node), which has the rules for nodes.
+/// The interface between a protocol and its host.
+/// Start with the trait [`Node`](node::Node), which has the rules for nodes.
 ///
-/// A node is a state machine without I/O. Each handler gets one input and a [`Context`](node::Context), through which it requests effects.
-/// So the same node runs in the simulator, as a process under Maelstrom, and step by step in a test ([`solo`]).
+/// A node is a state machine without I/O. Each handler gets one input and a [`Context`](node::Context),
+/// through which it requests effects. So the same node runs in the simulator, as a process under Maelstrom,
+/// and step by step in a test ([`solo`]).
 pub mod node {
     #[doc(hidden)]
     pub use rumormill_core::node::*;
@@ -175,8 +182,8 @@ pub mod node {
 
 /// Workloads: which requests clients send, and how the responses are judged.
 ///
-/// Each module has the requests and responses of a built-in workload. To write your own, implement [`Workload`](workload::Workload), as
-/// `docs/guides/your-own-workload.md` describes.
+/// Each module has the requests and responses of a built-in workload. To write your own, implement
+/// [`Workload`](workload::Workload), as `docs/guides/your-own-workload.md` describes.
 pub mod workload {
     #[doc(hidden)]
     pub use rumormill_core::workload::*;
@@ -188,7 +195,8 @@ pub mod workload {
         membership, model, txn, unique_ids,
     };
 
-    /// Clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's kafka workload).
+    /// Clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's
+    /// kafka workload).
     pub mod kafka {
         #[doc(hidden)]
         pub use rumormill_core::workload::kafka::*;
@@ -233,9 +241,9 @@ pub mod scenario {
 
 /// Runs a scenario with every set of up to N deviations, such as lost messages or crashes.
 ///
-/// A sweep draws faults at random, so it can only say that none of its runs failed. A small scenario can be explored completely. The
-/// result is the minimum number of deviations that break a protocol, and which ones they are. For example, a test can check that a node
-/// survives any two lost messages:
+/// A sweep draws faults at random, so it can only say that none of its runs failed. A small scenario can be
+/// explored completely. The result is the minimum number of deviations that break a protocol, and which ones
+/// they are. For example, a test can check that a node survives any two lost messages:
 ///
 /// ```
 /// use rumormill::explore::{Bounds, Kind, explore};
@@ -294,7 +302,8 @@ pub mod sim {
     }
 }
 
-/// Maelstrom's services, which a node uses through [`Context::ask`](node::Context::ask): three key-value stores, and timestamps.
+/// Maelstrom's services, which a node uses through [`Context::ask`](node::Context::ask): three key-value
+/// stores, and timestamps.
 pub mod service {
     #[doc(hidden)]
     pub use rumormill_core::service::*;
@@ -302,7 +311,8 @@ pub mod service {
     pub use rumormill_core::service::{Answer, Ask, Service};
 }
 
-/// Deterministic random numbers. Each random decision has a [`Key`](rng::Key) of its own, which seeds a [`Stream`](rng::Stream).
+/// Deterministic random numbers.
+/// Each random decision has a [`Key`](rng::Key) of its own, which seeds a [`Stream`](rng::Stream).
 pub mod rng {
     #[doc(hidden)]
     pub use rumormill_core::rng::*;

@@ -1,7 +1,9 @@
-//! Reads graphs, and matrices of round-trip times, as other programs write them. It is given text, and opens no file.
+//! Reads graphs, and matrices of round-trip times, as other programs write them.
+//! It is given text, and opens no file.
 //!
-//! The reader of each format fills a [`Graph`] with names and attributes as they are written. `links` and `matrix` then decide what they
-//! mean. What is left out or assumed gets a note, and what is ambiguous is an error.
+//! The reader of each format fills a [`Graph`] with names and attributes as they are written. `links` and
+//! `matrix` then decide what they mean. What is left out or assumed gets a note, and what is ambiguous is an
+//! error.
 
 use crate::base::hash::IndexSet;
 use crate::base::text::{printable, truncate_chars};
@@ -94,7 +96,8 @@ impl Format {
     }
 }
 
-/// Returns whether a text is in igraph's LGL format, which has each node in a comment, above its neighbours. It would pass for a table.
+/// Returns whether a text is in igraph's LGL format, which has each node in a comment, above its neighbours.
+/// It would pass for a table.
 fn is_lgl(text: &str) -> bool {
     let heads: IndexSet<&str> = text.lines().filter_map(|line| line.strip_prefix("# ")).collect();
     let is_neighbour = |line: &str| heads.contains(line.split(' ').next().unwrap_or(line));
@@ -114,7 +117,8 @@ fn read_graph(text: &str) -> Result<Graph, Message> {
     }
 }
 
-/// Parses a table with one pair of neighbours in each row, and perhaps their latency. `nodes` is the size of the cluster.
+/// Parses a table with one pair of neighbours in each row, and perhaps their latency.
+/// `nodes` is the size of the cluster.
 ///
 /// # Errors
 /// Returns the 1-based number of the first invalid line, and what is wrong with it.

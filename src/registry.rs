@@ -1,7 +1,8 @@
-//! The registry of protocols and the workloads that they serve. Lookups return trait objects, so no command depends on a node's type.
+//! The registry of protocols and the workloads that they serve.
+//! Lookups return trait objects, so no command depends on a node's type.
 //!
-//! You can extend the registry: [`Protocols::and`] adds a node of your own, and all commands of [`cli::main`](crate::cli::main) can then
-//! run it.
+//! You can extend the registry: [`Protocols::and`] adds a node of your own, and all commands of
+//! [`cli::main`](crate::cli::main) can then run it.
 
 use rumormill_core::internal::{Registry, add_built_ins};
 use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, compile};
@@ -88,7 +89,8 @@ impl ProtocolEntry {
 pub struct Protocols(Vec<ProtocolEntry>);
 
 impl Protocols {
-    /// Adds a protocol that commands run when it is named. [`and_default`](Protocols::and_default) also makes it their default.
+    /// Adds a protocol that commands run when it is named.
+    /// [`and_default`](Protocols::and_default) also makes it their default.
     ///
     /// # Panics
     /// If the name is already registered.
@@ -101,8 +103,9 @@ impl Protocols {
         self
     }
 
-    /// Adds a protocol, and makes it the default: commands and scenarios that name no protocol run this one, and `test` and `hunt` need no
-    /// `--workload`. Of several such protocols, the first that fits is the default.
+    /// Adds a protocol, and makes it the default: commands and scenarios that name no protocol run this one,
+    /// and `test` and `hunt` need no `--workload`. Of several such protocols, the first that fits is the
+    /// default.
     ///
     /// # Panics
     /// If the name is already registered.
@@ -116,18 +119,21 @@ impl Protocols {
         protocols
     }
 
-    /// Returns the protocol for a command that names neither a protocol nor a workload, if the program has chosen one.
+    /// Returns the protocol for a command that names neither a protocol nor a workload, if the program has
+    /// chosen one.
     pub(crate) fn own_default(&self) -> Option<&ProtocolEntry> {
         self.iter().find(|entry| entry.is_own_default())
     }
 
-    /// Returns the protocol for a command that names only a workload: the one that the program has chosen, or else the first.
+    /// Returns the protocol for a command that names only a workload: the one that the program has chosen, or
+    /// else the first.
     pub(crate) fn default_for(&self, workload: &str) -> Option<&ProtocolEntry> {
         let candidates = || self.iter().filter(|entry| entry.workload == workload);
         candidates().find(|entry| entry.is_own_default()).or_else(|| candidates().next())
     }
 
-    /// Returns a warning if a command runs the built-in protocol `default`, although the program has protocols of its own.
+    /// Returns a warning if a command runs the built-in protocol `default`, although the program has
+    /// protocols of its own.
     pub(crate) fn describe_unused_own(&self, default: &ProtocolEntry) -> Option<String> {
         if default.origin != Origin::BuiltIn {
             return None;
@@ -291,7 +297,8 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
 const DEFINITIONS_WITH_NAMES: [&str; 5] =
     ["ExplicitOperation", "FaultKind", "Group", "LinkOverride", "NodeSet"];
 
-/// Allows a name wherever a schema or one of its parts asks for the id of a node. Names are replaced before a scenario is parsed.
+/// Allows a name wherever a schema or one of its parts asks for the id of a node.
+/// Names are replaced before a scenario is parsed.
 fn allow_names(schema: &mut serde_json::Value) {
     use serde_json::{Value, json};
     let is_node = schema["pattern"].as_str().is_some_and(|pattern| pattern.contains("n[0-9]+"));
@@ -356,7 +363,8 @@ fn add_null(schema: &mut serde_json::Value) {
     }
 }
 
-/// Adds a property for `figure` to the JSON Schema of an `expect` object. Its value is a bound such as "<= 5".
+/// Adds a property for `figure` to the JSON Schema of an `expect` object.
+/// Its value is a bound such as "<= 5".
 fn add_bound(bounds: &mut serde_json::Value, figure: &Figure) {
     let number_pattern = r"^(<|<=|=|>=|>)? ?-?[0-9.]+$";
     let span_pattern = r"^(<|<=|=|>=|>)? ?[0-9.]+ ?(ns|us|ms|s|m|min|h)$";

@@ -1,7 +1,7 @@
 //! The report of a run: a text that begins with the verdict, short or with all figures, or one JSON object.
 //!
-//! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol, and takes from the
-//! [synopsis](crate::workload::Workload::synopsis) what only the workload can say.
+//! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol, and
+//! takes from the [synopsis](crate::workload::Workload::synopsis) what only the workload can say.
 
 use serde_json::value::RawValue;
 
@@ -48,7 +48,8 @@ pub const FORMAT: u32 = 2;
 /// The fields of a JSON object in their original order, with unparsed values.
 pub(super) type RawFields<'a> = IndexMap<String, &'a RawValue>;
 
-/// Whether the command line changed the scenario. The digest in `expect` is checked only for an unchanged scenario.
+/// Whether the command line changed the scenario.
+/// The digest in `expect` is checked only for an unchanged scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Overridden {
     /// The run uses the scenario file as it is.
@@ -104,7 +105,8 @@ impl<'a> Report<'a> {
 
     rumormill_core::former_name!(unmet => unmet_expectations(self: &Self) -> &[String]);
 
-    /// Returns 0 if all expectations are met, 2 if the verdict is unknown but another one was expected, and 1 otherwise.
+    /// Returns 0 if all expectations are met, 2 if the verdict is unknown but another one was expected, and 1
+    /// otherwise.
     pub fn exit_code(&self) -> u8 {
         exit_code(self.outcome())
     }
@@ -125,7 +127,8 @@ impl<'a> Report<'a> {
         edn.lines().map(|line| printable(line).trim_end().to_owned() + "\n").collect()
     }
 
-    /// Returns the first word of the report. A run that passes but misses an expectation fails, unless another verdict was expected.
+    /// Returns the first word of the report.
+    /// A run that passes but misses an expectation fails, unless another verdict was expected.
     fn displayed_verdict(&self) -> Verdict {
         match (self.summary.verdict, self.misses.first()) {
             (Verdict::Pass, Some(Miss::Bound(..) | Miss::Digest(_) | Miss::StormBound(..))) => Verdict::Fail,
@@ -160,7 +163,8 @@ impl<'a> Report<'a> {
         format!("{} under {}, {nodes}, seed {seed}", self.scenario.protocol_or_program(), workload.name)
     }
 
-    /// Describes our (strict) verdict and, if Maelstrom has this workload, the verdict that Maelstrom would give.
+    /// Describes our (strict) verdict and, if Maelstrom has this workload, the verdict that Maelstrom would
+    /// give.
     fn describe_verdicts(&self) -> String {
         let verdict = self.summary.verdict;
         if !self.summary.is_in_maelstrom || self.summary.programs.has_client_programs {
@@ -184,7 +188,8 @@ impl<'a> Report<'a> {
         self.scenario.regions.as_ref().map(|regions| regions.name_nodes(&text)).unwrap_or(text)
     }
 
-    /// Returns each time limit in the scenario's `expect`, with the share of the run's main durations that are within it.
+    /// Returns each time limit in the scenario's `expect`, with the share of the run's main durations that
+    /// are within it.
     fn shares_within(&self) -> Vec<(Span, f64)> {
         let Some(times) = self.summary.times.first() else { return Vec::new() };
         let bounds = valid_bounds(&self.scenario.expect.bounds);
@@ -205,7 +210,8 @@ pub(crate) fn exit_code(verdict: Verdict) -> u8 {
     }
 }
 
-/// Returns whether `test` generated the scenario's name, such as "broadcast-gossip". It only repeats the workload and the protocol.
+/// Returns whether `test` generated the scenario's name, such as "broadcast-gossip".
+/// It only repeats the workload and the protocol.
 fn has_generated_name(scenario: &Scenario) -> bool {
     let protocols = [&scenario.protocol.name, scenario.protocol_or_program()];
     protocols.map(|protocol| format!("{}-{protocol}", scenario.workload.name)).contains(&scenario.name)

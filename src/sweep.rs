@@ -1,8 +1,10 @@
-//! Many runs of one scenario with different seeds: in parallel, with the results delivered in the order of the seeds.
+//! Many runs of one scenario with different seeds: in parallel, with the results delivered in the order of
+//! the seeds.
 //!
-//! The result does not depend on the number of threads. This module knows no protocol and no workload: the caller passes a function that
-//! runs one seed. The submodules are the parts of a stored sweep: the varied settings, the line written for each run, the folder that
-//! holds the lines, and the statistics over all runs.
+//! The result does not depend on the number of threads. This module knows no protocol and no workload: the
+//! caller passes a function that runs one seed. The submodules are the parts of a stored sweep: the varied
+//! settings, the line written for each run, the folder that holds the lines, and the statistics over all
+//! runs.
 
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -36,11 +38,14 @@ pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
 #[doc(hidden)]
 pub use self::{FAULT_EVENTS as SOMETIMES, SeedStats as Tally};
 
-/// Runs every seed on up to `jobs` threads and passes the outcomes to `on_outcome`, in the order of the seeds.
+/// Runs every seed on up to `jobs` threads and passes the outcomes to `on_outcome`, in the order of the
+/// seeds.
 ///
-/// If threads cannot be spawned, the sweep uses fewer threads, or the calling thread. After an error no further outcome is passed on.
+/// If threads cannot be spawned, the sweep uses fewer threads, or the calling thread.
+/// After an error no further outcome is passed on.
 ///
-/// Once `stop` is set, no new seed is started. Seeds that are already running still deliver their outcomes, unless a signal cancels them.
+/// Once `stop` is set, no new seed is started.
+/// Seeds that are already running still deliver their outcomes, unless a signal cancels them.
 ///
 /// # Errors
 /// Returns the first error in the order of the seeds, from `run` or from `on_outcome`.
@@ -92,7 +97,8 @@ mod tests {
         tally
     }
 
-    /// Returns the seeds that were passed on, up to the first for which `until` returns `true`, and the result of the sweep.
+    /// Returns the seeds that were passed on, up to the first for which `until` returns `true`, and the
+    /// result of the sweep.
     fn run_sweep(
         seeds: Range<u64>,
         jobs: usize,

@@ -1,12 +1,12 @@
 //! Keeps the real clock out of the results of rumormill's own tests, which set `RUMORMILL_TEST_MODE`.
 //!
-//! Options could do the same, but tests also run commands that they must not change: those of the manual, those of
-//! released scripts, and those that a report prints.
+//! Options could do the same, but tests also run commands that they must not change: those of the manual,
+//! those of released scripts, and those that a report prints.
 
 use std::time::Duration;
 
-/// The shortest limit that is extended. All defaults are at least as long, and a test that wants a limit to expire
-/// sets a shorter one.
+/// The shortest limit that is extended.
+/// All defaults are at least as long, and a test that wants a limit to expire sets a shorter one.
 const MIN_EXTENDED_LIMIT: Duration = Duration::from_secs(20);
 
 /// The length of an extended limit. It ends before the timeout of a test, so that the test can show a report.

@@ -1,5 +1,6 @@
-//! The hot loop does not allocate once it is warm: what is allocated grows with what a run holds, not with its events. And the summary of a
-//! sweep allocates for each point as much as for the others. Unlike times, these numbers do not depend on how busy the machine is.
+//! The hot loop does not allocate once it is warm: what is allocated grows with what a run holds, not with
+//! its events. And the summary of a sweep allocates for each point as much as for the others. Unlike times,
+//! these numbers do not depend on how busy the machine is.
 
 use counting_allocator::{Counting, counted, counted_bytes};
 use rumormill::id::{ClientId, NodeId};
@@ -64,7 +65,8 @@ fn a_rumour_allocates_for_room_and_not_for_messages() {
     let (_, of_few) = rumour(1_000);
     let (delivered, allocations) = rumour(16_000);
     assert!(delivered > 50_000);
-    // Room doubles: sixteen times as many nodes need four more steps in each of the queue's buffers that are in use.
+    // Room doubles: sixteen times as many nodes need four more steps in each of the queue's buffers that are
+    // in use.
     assert!(allocations < 1_000 && allocations < 3 * of_few, "{of_few}, then {allocations}");
 }
 
@@ -90,7 +92,8 @@ fn acknowledged_values_allocate_for_room_and_not_for_messages() {
     assert!(each < 0.05, "{each} a delivery");
 }
 
-/// Summarizes a sweep with one run for each of these values of `network.loss`. Every run fails if `fails` is true.
+/// Summarizes a sweep with one run for each of these values of `network.loss`.
+/// Every run fails if `fails` is true.
 fn summarize_sweep(values: usize, fails: bool) -> String {
     let losses: Vec<String> = (0..values).map(|index| format!("{}", index as f64 / 1e5)).collect();
     let vary: Vary = format!("network.loss={}", losses.join(",")).parse().expect("the values are valid");

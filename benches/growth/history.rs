@@ -1,4 +1,5 @@
-//! Writes the history of a correct key-value store, as Jepsen would save it. Each operation takes effect between its invocation and its end.
+//! Writes the history of a correct key-value store, as Jepsen would save it.
+//! Each operation takes effect between its invocation and its end.
 
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -1,8 +1,9 @@
-//! The baseline for the simulator benchmarks: a minimal event loop with a standard binary heap, one random stream, and one bit of state
-//! per node.
+//! The baseline for the simulator benchmarks: a minimal event loop with a standard binary heap, one random
+//! stream, and one bit of state per node.
 //!
-//! Do not optimize this code, because results are compared over time. Workload W1: one rumour; on first receipt a node forwards it to
-//! four distinct random peers; latency uniform from 1 to 100 ms; loss 5 %; until no message is in flight.
+//! Do not optimize this code, because results are compared over time. Workload W1: one rumour; on first
+//! receipt a node forwards it to four distinct random peers; latency uniform from 1 to 100 ms; loss 5 %;
+//! until no message is in flight.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -105,8 +106,8 @@ struct Tree {
 
 /// Runs W2, and returns the number of deliveries.
 ///
-/// Each new value goes to every neighbour except its sender. Every receipt is acknowledged. Each neighbour has one timer, after which
-/// unacknowledged values are sent again.
+/// Each new value goes to every neighbour except its sender. Every receipt is acknowledged.
+/// Each neighbour has one timer, after which unacknowledged values are sent again.
 pub(crate) fn acknowledged() -> u64 {
     let near = |node: u32| {
         let parent = node.checked_sub(1).map(|below| below / 4);
@@ -208,8 +209,8 @@ impl Tree {
 
 // ---- W3: the hold model
 
-/// Returns exponentially distributed increments with a mean of 1 ms. They are drawn in advance, so that the benchmark does not measure
-/// random numbers.
+/// Returns exponentially distributed increments with a mean of 1 ms.
+/// They are drawn in advance, so that the benchmark does not measure random numbers.
 pub(crate) fn increments() -> Vec<u64> {
     let mut stream = Key::new(3, "bare").stream();
     (0..1 << 16).map(|_| stream.exponential(Span::from_millis(1)).as_nanos()).collect()

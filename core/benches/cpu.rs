@@ -3,7 +3,8 @@
 #[cfg(unix)]
 use rustix::time::{ClockId, clock_gettime};
 
-/// Runs `work`, and returns its result and the CPU time of the process in nanoseconds, including time in the kernel.
+/// Runs `work`, and returns its result and the CPU time of the process in nanoseconds, including time in the
+/// kernel.
 #[cfg(unix)]
 pub(crate) fn cpu<T>(work: impl FnOnce() -> T) -> (T, f64) {
     let now = || {

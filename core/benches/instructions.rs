@@ -1,9 +1,9 @@
-//! Counts the instructions that a piece of work executes, by source file. Unlike times, these counts do not depend on the load of the
-//! machine.
+//! Counts the instructions that a piece of work executes, by source file.
+//! Unlike times, these counts do not depend on the load of the machine.
 //!
-//! The work runs in a child process under valgrind. Callgrind reports how often each address was executed, and `addr2line` maps addresses
-//! to source lines. Inlined code counts for the file in which it is written. Code of the standard library counts for the file that calls
-//! it.
+//! The work runs in a child process under valgrind. Callgrind reports how often each address was executed,
+//! and `addr2line` maps addresses to source lines. Inlined code counts for the file in which it is written.
+//! Code of the standard library counts for the file that calls it.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -53,7 +53,8 @@ fn executed(own: &Path, counts: &str) -> BTreeMap<u64, u64> {
         if line.starts_with("ob=") {
             here = line == own;
         } else if line.starts_with("calls=") {
-            // The next line is the total cost of the call. Skip it, because the called function reports its own cost.
+            // The next line is the total cost of the call.
+            // Skip it, because the called function reports its own cost.
             is_call = true;
         } else if let Some((address, count)) = line.strip_prefix("0x").and_then(|line| line.split_once(' '))
             && !std::mem::take(&mut is_call)
@@ -87,7 +88,8 @@ fn by_file(own: &Path, executed: &BTreeMap<u64, u64>) -> Result<Profile, String>
     let (Ok(()), Ok(output)) = writer else { return Err("addr2line ended early".into()) };
     let mut files = BTreeMap::new();
     let text = String::from_utf8_lossy(&output.stdout);
-    // addr2line lists the address itself first, and then the places where it was inlined, the innermost first.
+    // addr2line lists the address itself first, and then the places where it was inlined, the innermost
+    // first.
     for places in text.split("\n0x").map(|part| part.trim_start_matches("0x")) {
         let (address, places) = places.split_once('\n').unwrap_or((places, ""));
         let count = u64::from_str_radix(address, 16).ok().and_then(|address| executed.get(&address));

@@ -1,14 +1,17 @@
-//! Benchmark of the simulator: CPU nanoseconds per event compared with a minimal baseline loop, and peak memory.
+//! Benchmark of the simulator: CPU nanoseconds per event compared with a minimal baseline loop, and peak
+//! memory.
 //!
 //! `cargo bench --bench speed [ROW...]`; each argument is the beginning of row names. Other arguments:
 //! - `busy`: repeats the rows while all other cores are busy;
 //! - `growth`: the cost of W1 for different numbers of nodes;
 //! - `tiny`: every row once, with at most 1,000 nodes, to check that it runs;
-//! - `instructions`: the number of instructions per event, by source file (needs valgrind and debug line tables: `just profile`).
+//! - `instructions`: the number of instructions per event, by source file (needs valgrind and debug line
+//!   tables: `just profile`).
 //!
-//! Each row runs in its own process, to measure its peak memory. The simulator and the baseline loop take turns, and each figure is the
-//! minimum of several runs, because the machines are noisy. Criterion is not used, because it would time the two minutes apart and report
-//! their medians, while the ratio matters here. Unless a row says otherwise, timing begins with the start of the nodes.
+//! Each row runs in its own process, to measure its peak memory. The simulator and the baseline loop take
+//! turns, and each figure is the minimum of several runs, because the machines are noisy. Criterion is not
+//! used, because it would time the two minutes apart and report their medians, while the ratio matters here.
+//! Unless a row says otherwise, timing begins with the start of the nodes.
 #![expect(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -138,7 +141,8 @@ fn table(rows: &[&str]) {
     rows.iter().for_each(|row| in_its_own_process(["--row", row]));
 }
 
-/// Keeps all other cores busy with the baseline loop, which also competes for the caches. The threads end with this process.
+/// Keeps all other cores busy with the baseline loop, which also competes for the caches.
+/// The threads end with this process.
 #[expect(clippy::disallowed_methods, reason = "the simulator is in other processes")]
 fn keep_others_busy() {
     let others = std::thread::available_parallelism().map_or(1, |cores| cores.get().max(2) - 1);
@@ -152,7 +156,8 @@ fn keep_others_busy() {
     }
 }
 
-/// Handles the arguments of a child process: measures one row, and returns the line to print. Returns `None` for other arguments.
+/// Handles the arguments of a child process: measures one row, and returns the line to print.
+/// Returns `None` for other arguments.
 fn of_own_process(flag: &str, row: &str) -> Option<String> {
     match flag {
         "--row" => {
@@ -210,7 +215,8 @@ fn in_instructions() -> ExitCode {
 /// Maximum number of source files that are listed.
 const MOST_FILES: usize = 24;
 
-/// Returns the minimum of several turns. Peak memory is read after the first turn, in which only the simulator has run.
+/// Returns the minimum of several turns.
+/// Peak memory is read after the first turn, in which only the simulator has run.
 fn least(
     turns: u32,
     mut ours: impl FnMut(u64) -> (u64, f64),
@@ -273,7 +279,8 @@ fn simulated<N: Node>(setup: Setup<N>) -> (u64, f64) {
     (sim.counters().delivered, nanos)
 }
 
-/// Measures W1. An event is a delivery. The baseline loop has slightly different counts, because it draws different random numbers.
+/// Measures W1. An event is a delivery.
+/// The baseline loop has slightly different counts, because it draws different random numbers.
 fn one_rumour(nodes: u32) -> Row {
     let nodes = scaled(nodes);
     let (events, _) = simulated(gossip(nodes, 1, 0));
@@ -294,8 +301,8 @@ fn grown(nodes: u32) -> String {
     format!("{nodes:<10} {:>10} {each:>9.1} {peak:>10.1} {per_node:>11.0}", row.events)
 }
 
-/// Runs W1 with 1,000 nodes for several seeds, and returns the number of deliveries. Instructions are counted from the start of the
-/// nodes.
+/// Runs W1 with 1,000 nodes for several seeds, and returns the number of deliveries.
+/// Instructions are counted from the start of the nodes.
 fn rumours_of_a_thousand() -> u64 {
     let delivered = |seed| {
         let mut sim = Sim::new(gossip(1_000, 1, seed), ());
@@ -345,7 +352,8 @@ fn values_on_a_tree() -> u64 {
     sim.counters().delivered
 }
 
-// ---- W3: the queue alone, in the hold model: pop the next event and push a new one, with a constant number of pending events
+// ---- W3: the queue alone, in the hold model: pop the next event and push a new one, with a constant number
+// of pending events
 
 fn hold(pending: u32) -> Row {
     let pending = scaled(pending);

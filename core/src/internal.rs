@@ -1,4 +1,5 @@
-//! What the package `rumormill` needs from this crate, but does not re-export. Nothing here is promised to users.
+//! What the package `rumormill` needs from this crate, but does not re-export.
+//! Nothing here is promised to users.
 
 pub use rumormill_node::internal::{
     NodeLabels, RoleLayout, label_of, log_queue, report_file_operation, report_stall, with_shown_labels,
@@ -141,7 +142,8 @@ pub fn kinds_without_success(stats: &Stats) -> Vec<&'static str> {
     stats.kinds_without_success()
 }
 
-/// Returns a copy of a document with this JSON at an existing path. Errors in the new value point to the old one.
+/// Returns a copy of a document with this JSON at an existing path.
+/// Errors in the new value point to the old one.
 pub fn with_value(document: &Document, path: &str, json: String) -> Document {
     document.with_values(&[(path.to_owned(), json)])
 }

@@ -1,7 +1,7 @@
 //! The simulator of rumormill with its nodes, workloads and judges.
 //!
-//! Use the package `rumormill`, which re-exports all that its users need. Only the paths that it also has are stable: other items are public
-//! whenever `rumormill` needs them.
+//! Use the package `rumormill`, which re-exports all that its users need.
+//! Only the paths that it also has are stable: other items are public whenever `rumormill` needs them.
 
 #[doc(hidden)]
 pub mod base;

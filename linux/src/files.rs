@@ -1,6 +1,8 @@
-//! The files of a node: its simulated disk, if it has one, and the files of the real machine, which get virtual times and ids.
+//! The files of a node: its simulated disk, if it has one, and the files of the real machine, which get
+//! virtual times and ids.
 //!
-//! Each call goes to the disk first, whose resolver decides whether a path may reach the machine. Only then do the other steps see it.
+//! Each call goes to the disk first, whose resolver decides whether a path may reach the machine.
+//! Only then do the other steps see it.
 
 use std::ops::RangeInclusive;
 
@@ -43,7 +45,8 @@ pub(crate) struct NodeFiles {
     pub(crate) host: SharedHost,
     /// `None` unless the node has a simulated disk.
     pub(crate) mount: Option<Mount>,
-    /// Whether the process is to become a template. It then belongs to no run, and stops before it changes a file or looks at a changed one.
+    /// Whether the process is to become a template.
+    /// It then belongs to no run, and stops before it changes a file or looks at a changed one.
     pub(crate) is_template: bool,
     proc_snapshot: ProcSnapshot,
     /// `None` if the disk has them, or no path has been used yet.
@@ -57,7 +60,8 @@ pub(crate) fn has_emulated_content(name: &str) -> bool {
 }
 
 impl NodeFiles {
-    /// Lets the disk handle a call. Returns `None` if there is no disk, or if the call is to be treated as without one.
+    /// Lets the disk handle a call.
+    /// Returns `None` if there is no disk, or if the call is to be treated as without one.
     fn ask_disk(
         &mut self,
         caller: &mut Caller<'_>,
@@ -93,7 +97,8 @@ impl NodeFiles {
         }
     }
 
-    /// Brings the disk up to date before any call. Returns an action if the disk refuses the call, or if the call must begin again.
+    /// Brings the disk up to date before any call.
+    /// Returns an action if the disk refuses the call, or if the call must begin again.
     pub(crate) fn prepare_call(&mut self, caller: &mut Caller<'_>) -> Option<Action> {
         self.ask_disk(caller, |disk| {
             let (row, arguments) = (disk.caller.call.row(), disk.caller.call.arguments);
@@ -189,7 +194,8 @@ impl NodeFiles {
         }
     }
 
-    /// Handles a call that changes the user or the group. `user` is the new effective user, if the call sets one.
+    /// Handles a call that changes the user or the group.
+    /// `user` is the new effective user, if the call sets one.
     pub(crate) fn change_user(&mut self, caller: &mut Caller<'_>, user: Option<u32>) -> Action {
         if let Some(user) = user.filter(|user| *user != 0 && *user != u32::MAX)
             && let Some(action) = self.ask_disk(caller, |disk| disk.disk().hand_over_to(user).map(|()| None))
@@ -215,7 +221,8 @@ impl NodeFiles {
         self.ask_disk_once(caller, |disk| disk.handle_copy(copy))
     }
 
-    /// Begins the sync of a copy that has moved this many bytes, if its target has O_DSYNC and is on the disk.
+    /// Begins the sync of a copy that has moved this many bytes, if its target has O_DSYNC and is on the
+    /// disk.
     pub(crate) fn sync_copy(
         &mut self,
         caller: &mut Caller<'_>,
@@ -225,7 +232,8 @@ impl NodeFiles {
         self.ask_disk(caller, |disk| disk.sync_copy(copy, count))
     }
 
-    /// Emulates a read of /dev/urandom, /dev/random or a file of /proc with ids or measurements. Returns `None` for other files.
+    /// Emulates a read of /dev/urandom, /dev/random or a file of /proc with ids or measurements.
+    /// Returns `None` for other files.
     pub(crate) fn read_special_file(
         &mut self,
         caller: &mut Caller<'_>,

@@ -26,7 +26,8 @@ pub use stop_counts::{STOP_COUNTS, StopCounts};
 pub use subnet::Subnet;
 pub use waiter::{Blocker, Peer, Place, Runtime, Waiter, WaiterKind};
 
-/// Maximum number of bytes in messages that have not reached their receivers, including those that wait for a paused node.
+/// Maximum number of bytes in messages that have not reached their receivers, including those that wait for a
+/// paused node.
 pub const MAX_BYTES_IN_FLIGHT: usize = 256 << 20;
 /// Number of bytes that each message counts in addition to its length, for the memory that holds it.
 pub const MESSAGE_OVERHEAD_BYTES: usize = 128;
@@ -36,5 +37,6 @@ pub fn message_bytes(message: &Body) -> usize {
     message.line_length.map_or(message.text.len(), |length| length as usize) + MESSAGE_OVERHEAD_BYTES
 }
 
-/// The sender name of messages that are packets of simulated sockets. Programs cannot forge it, because it is not a valid `src`.
+/// The sender name of messages that are packets of simulated sockets.
+/// Programs cannot forge it, because it is not a valid `src`.
 pub const PACKET_SENDER: &str = "socket";

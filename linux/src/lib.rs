@@ -1,7 +1,8 @@
 //! A Linux machine in virtual time, on which unchanged programs run. It knows no workload and no scenario.
 //!
-//! A node is a process with all its threads and child processes. Only one thread runs at a time, until it would block, and the order of
-//! the threads is fixed. Clocks, random numbers, ids, sockets and disks come from the simulator. `table` says what happens to each call.
+//! A node is a process with all its threads and child processes. Only one thread runs at a time, until it
+//! would block, and the order of the threads is fixed. Clocks, random numbers, ids, sockets and disks come
+//! from the simulator. `table` says what happens to each call.
 //!
 //! Tracing needs Linux on x86-64. Elsewhere the package has only `interface` and `system`.
 #![cfg(unix)]

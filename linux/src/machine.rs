@@ -1,4 +1,5 @@
-//! What a process learns about its machine: clocks, timers, random numbers, ids, resources and /proc. All of it is the same in every run.
+//! What a process learns about its machine: clocks, timers, random numbers, ids, resources and /proc.
+//! All of it is the same in every run.
 //!
 //! Nothing here resumes or suspends a thread.
 

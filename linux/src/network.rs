@@ -1,8 +1,9 @@
 //! The UDP and TCP sockets of one node. Their packets are messages of the simulated network.
 //!
-//! Each socket of the program is really one end of a Unix socket pair, and the simulator holds the other end. So `epoll`, `close`, `dup`,
-//! `fork` and stream I/O need no emulation; only calls that concern addresses, options or errors do (`calls`). Datagrams and new
-//! connections wait in queues here. For each of them, one marker byte is written to the pair, which makes the socket readable.
+//! Each socket of the program is really one end of a Unix socket pair, and the simulator holds the other end.
+//! So `epoll`, `close`, `dup`, `fork` and stream I/O need no emulation; only calls that concern addresses,
+//! options or errors do (`calls`). Datagrams and new connections wait in queues here. For each of them, one
+//! marker byte is written to the pair, which makes the socket readable.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -60,7 +61,8 @@ use tcp::{Connection, Phase};
 /// Distance between a node's first ephemeral ports before and after a restart.
 const PORTS_PER_INCARNATION: u32 = 2_003;
 
-/// Distance between the initial sequence numbers of two connections. It keeps their packets apart if they have the same endpoints.
+/// Distance between the initial sequence numbers of two connections.
+/// It keeps their packets apart if they have the same endpoints.
 const SEQS_PER_CONNECTION: u64 = 1_000_000;
 const SEQS_PER_INCARNATION: u64 = 1_000_000 * SEQS_PER_CONNECTION;
 
@@ -88,7 +90,8 @@ pub(crate) struct SocketTable {
     address: Ipv4Addr,
     machine: Arc<MachineOptions>,
     pub(crate) subnet: Subnet,
-    /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
+    /// All sockets ever created.
+    /// None is removed, because the program may keep a socket open after its connection has ended.
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
     ids_by_name: IndexMap<String, SocketId>,
@@ -113,9 +116,11 @@ pub(crate) struct SocketTable {
     /// Messages to other nodes.
     outgoing: Vec<(NodeId, Body)>,
     outgoing_bytes: usize,
-    /// Whether the packets of one step have exceeded [`MAX_BYTES_IN_FLIGHT`]. Further ones are discarded, and the node must be stopped.
+    /// Whether the packets of one step have exceeded [`MAX_BYTES_IN_FLIGHT`].
+    /// Further ones are discarded, and the node must be stopped.
     pub(crate) is_flooded: bool,
-    /// The last text of each file in /proc/net, by its name. A program may read it in pieces, which must fit together.
+    /// The last text of each file in /proc/net, by its name.
+    /// A program may read it in pieces, which must fit together.
     read_files: IndexMap<String, String>,
     /// What the program has used without effect. The tracer takes them.
     pub(crate) gaps: Vec<Gap>,
@@ -150,7 +155,8 @@ impl SocketTable {
         }
     }
 
-    /// Queues a packet from the network. The program sees the packet after the next [`exchange`](SocketTable::exchange).
+    /// Queues a packet from the network.
+    /// The program sees the packet after the next [`exchange`](SocketTable::exchange).
     pub(crate) fn receive(&mut self, body: &str) {
         let Some(packet) = Packet::parse(body) else { return };
         // A packet for a former address of this node reaches no host.
@@ -160,7 +166,8 @@ impl SocketTable {
         }
     }
 
-    /// Moves data between the program's sockets and the network, and sends what is due. Returns whether the program may see a change.
+    /// Moves data between the program's sockets and the network, and sends what is due.
+    /// Returns whether the program may see a change.
     pub(crate) fn exchange(&mut self, now: u64) -> bool {
         let mut has_changed = self.follow_program();
         self.unrouted_bytes = 0;
@@ -230,7 +237,8 @@ impl SocketTable {
         }
     }
 
-    /// Catches up with what the program has done without a trapped call: writes, reads and closes. Returns whether it may see a change.
+    /// Catches up with what the program has done without a trapped call: writes, reads and closes.
+    /// Returns whether it may see a change.
     fn follow_program(&mut self) -> bool {
         let mut has_changed = false;
         for (id, events) in self.activity.take() {
@@ -288,7 +296,8 @@ impl SocketTable {
         connection.is_some_and(|connection| connection.initial_seq == entry.seq)
     }
 
-    /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether a socket has become readable.
+    /// Passes a packet to a socket of this node, to the name server, or to the network.
+    /// Returns whether a socket has become readable.
     fn route(&mut self, packet: Packet, now: u64) -> bool {
         if packet.kind == PacketType::GroupUdp && self.is_local(packet.from.ip()) {
             self.send_to_hosts(&packet, self.subnet.list_others(self.node));
@@ -316,7 +325,8 @@ impl SocketTable {
         }
     }
 
-    /// Notes a datagram for another host, or a request for a connection and whether that host has left the address.
+    /// Notes a datagram for another host, or a request for a connection and whether that host has left the
+    /// address.
     fn note_contact(&mut self, packet: &Packet) {
         let Some(host) = names::address_to_node(packet.to.ip()) else { return };
         if packet.is_datagram() {
@@ -404,7 +414,8 @@ impl SocketTable {
         Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue)
     }
 
-    /// Lets a new connection wait for accept(2), or resets it if its listener is gone. Returns whether it waits.
+    /// Lets a new connection wait for accept(2), or resets it if its listener is gone.
+    /// Returns whether it waits.
     fn add_to_backlog(&mut self, endpoints: Endpoints, initial_seq: u64) -> bool {
         let (to, from) = endpoints;
         let entry = Packet { kind: PacketType::Ack, from, to, seq: initial_seq, ack: 0, data: Vec::new() };

@@ -1,4 +1,5 @@
-//! Stops, inspects and resumes real threads with ptrace(2). It knows nothing of virtual time, or of the order in which threads run.
+//! Stops, inspects and resumes real threads with ptrace(2).
+//! It knows nothing of virtual time, or of the order in which threads run.
 
 pub(crate) mod arguments;
 pub(crate) mod cycles;

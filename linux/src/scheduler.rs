@@ -1,7 +1,8 @@
-//! The threads and processes of a node: turns, waits, futexes, signals and timers. It knows neither disks nor simulated sockets.
+//! The threads and processes of a node: turns, waits, futexes, signals and timers.
+//! It knows neither disks nor simulated sockets.
 //!
-//! No thread ever sleeps in the kernel. Sleeps and futexes are emulated, and any other call that may block is attempted (`attempts`).
-//! The layers above see a thread only as a [`Caller`](caller::Caller).
+//! No thread ever sleeps in the kernel. Sleeps and futexes are emulated, and any other call that may block is
+//! attempted (`attempts`). The layers above see a thread only as a [`Caller`](caller::Caller).
 
 use std::io;
 
@@ -122,7 +123,8 @@ impl Node {
         turn
     }
 
-    /// Injects a system call into a waiting thread. `data` is copied to the thread's stack, and `build_call` gets the address of the copy.
+    /// Injects a system call into a waiting thread.
+    /// `data` is copied to the thread's stack, and `build_call` gets the address of the copy.
     fn inject(&mut self, id: ThreadId, data: &[u8], build_call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
         let tracee = self.scheduler.thread(id).tracee;
         let copy = tracee.put_on_stack(&self.process(id).memory, data)?;

@@ -1,4 +1,5 @@
-//! The real machine, as the simulator itself uses it: /proc, memory, room for files, and the limit on open files.
+//! The real machine, as the simulator itself uses it: /proc, memory, room for files, and the limit on open
+//! files.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

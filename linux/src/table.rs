@@ -1,7 +1,8 @@
 //! Every system call of Linux on x86-64: when it is trapped, who owns it, and how its arguments are decoded.
 //!
-//! The seccomp filter and the manual's list come from these rows. The table only describes: each [`Owner`], below the rows,
-//! names the module that acts. A number without a row is trapped, fails with ENOSYS, and is reported as a gap.
+//! The seccomp filter and the manual's list come from these rows. The table only describes: each [`Owner`],
+//! below the rows, names the module that acts. A number without a row is trapped, fails with ENOSYS, and is
+//! reported as a gap.
 
 use std::ops::RangeInclusive;
 
@@ -39,7 +40,8 @@ use row::{PathIndices, Row, call};
 
 /// The rows, by ascending number. [`Row`] explains the columns; numbers in them are indices of arguments.
 ///
-/// A bare `call` is left to the kernel, without a stop. Of several rows for one number, the first applies whose `case` holds.
+/// A bare `call` is left to the kernel, without a stop.
+/// Of several rows for one number, the first applies whose `case` holds.
 #[rustfmt::skip]
 static ROWS: &[Row] = &[
     call(0, "read")
@@ -68,7 +70,8 @@ static ROWS: &[Row] = &[
     IOCTL.case(OneOf(1, &[FIOGETOWN, SIOCGPGRP, TIOCGPGRP as i32, TIOCGSID as i32])).trap(Kernel).returns(&[Field(2, 0)]),
     IOCTL.case(Between(1, INTERFACE_IOCTLS)).sockets(SOCKET_CONTROL),
     IOCTL.case(OneOf(1, &[FIONREAD as i32, TIOCOUTQ as i32])).sockets(SOCKET_CONTROL),
-    // The requests of file systems need no writable descriptor, and their results depend on the real file system.
+    // The requests of file systems need no writable descriptor, and their results depend on the real file
+    // system.
     IOCTL.case(HasBits(1, 0xff00, 0x6600)).disk(FILE_CONTROL), // flags and extents
     IOCTL.case(HasBits(1, 0xff00, 0x7600)).disk(FILE_CONTROL), // versions
     IOCTL.case(HasBits(1, 0xff00, 0x5800)).disk(FILE_CONTROL), // XFS, and freezing
@@ -439,7 +442,8 @@ static ROWS: &[Row] = &[
     call(336, "uprobe"),
     call(424, "pidfd_send_signal").trap(Signals(|_| SignalCall::Send(Addressing::Pidfd))),
     call(425, "io_uring_setup").trap(Sockets(|_| SocketCall::IoUring)).refused_with_disk(ENOSYS),
-    // A call that submits work and also waits for all of it leaves nothing to happen in real time. libuv batches epoll_ctl(2) in this way.
+    // A call that submits work and also waits for all of it leaves nothing to happen in real time. libuv
+    // batches epoll_ctl(2) in this way.
     call(426, "io_uring_enter").case(Equals(1, 0)).trap(Kernel).gap("io_uring"),
     call(426, "io_uring_enter").case(Exceeds(1, 2)).trap(Kernel).gap("io_uring"),
     call(426, "io_uring_enter"),
@@ -547,7 +551,8 @@ const ON_OWN_PROCESS: InTemplate = HarmlessIf(|[option, ..]| {
 
 /// PIPE_BUF: the maximum size of an atomic write to a pipe. Without a disk, only longer writes are trapped.
 pub const ATOMIC_WRITE_BYTES: u64 = 4_096;
-/// The highest descriptor for which close(2) is trapped. Some programs close every possible descriptor, which may be a million.
+/// The highest descriptor for which close(2) is trapped.
+/// Some programs close every possible descriptor, which may be a million.
 pub(crate) const MAX_WATCHED_FD: u32 = 4_095;
 /// The requests of ioctl(2) that concern time stamps, routes and interfaces.
 pub(crate) const INTERFACE_IOCTLS: RangeInclusive<u32> = 0x8906..=0x89ff;
@@ -563,7 +568,8 @@ const SIOCGPGRP: i32 = 0x8904;
 
 type Decode<T> = fn([u64; 6]) -> T;
 
-/// The module that handles a trapped call, with the decoder of its arguments. In decoded calls, unnamed `u64`s are descriptors or addresses.
+/// The module that handles a trapped call, with the decoder of its arguments.
+/// In decoded calls, unnamed `u64`s are descriptors or addresses.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Owner {
     /// The kernel. If the row says that the call waits or has ids, it is attempted (`scheduler/attempts.rs`).
@@ -596,7 +602,8 @@ pub(crate) enum Owner {
     Names(Decode<NameCall>),
     /// `files.rs`, with the new effective user, if the call sets one.
     Users(Decode<Option<u32>>),
-    /// `tracer/descriptors.rs`, which passes the call to the disk, the network or the kernel, by the file of its descriptor.
+    /// `tracer/descriptors.rs`, which passes the call to the disk, the network or the kernel, by the file of
+    /// its descriptor.
     Transfers(Decode<Transfer>),
     /// `tracer/descriptors.rs`
     Copies(Decode<FileCopy>),
@@ -604,7 +611,8 @@ pub(crate) enum Owner {
     Sockets(Decode<SocketCall>),
 }
 
-/// A question about the time, random bytes or resources. In questions about the time, the address may be null.
+/// A question about the time, random bytes or resources.
+/// In questions about the time, the address may be null.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Query {
     Random {
@@ -649,7 +657,8 @@ pub(crate) enum ClockKind {
 }
 
 impl ClockKind {
-    /// Classifies a `clockid_t`. CPU clocks are 2 (this process), 3 (this thread) and negative ids (other threads and processes).
+    /// Classifies a `clockid_t`.
+    /// CPU clocks are 2 (this process), 3 (this thread) and negative ids (other threads and processes).
     pub(crate) fn from_id(id: u64) -> ClockKind {
         match id as u32 as i32 {
             ..0 | 2 | 3 => ClockKind::Cpu,
@@ -676,13 +685,15 @@ pub(crate) struct Timerfd {
     pub(crate) clock: ClockKind,
 }
 
-/// A decoded timer system call. The fields `new_spec`, `old_spec`, `address`, `event` and `id` are addresses in the traced process.
+/// A decoded timer system call.
+/// The fields `new_spec`, `old_spec`, `address`, `event` and `id` are addresses in the traced process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TimerCall {
     /// alarm(2): arms ITIMER_REAL to expire in this many seconds.
     Alarm(u64),
-    /// setitimer(2), timer_settime(2) or timerfd_settime(2). `new_spec` points to the new setting, and `old_spec` receives the previous
-    /// setting. Both may be null. `unit_nanos` is 1 for a `timespec` and 1,000 for a `timeval`.
+    /// setitimer(2), timer_settime(2) or timerfd_settime(2). `new_spec` points to the new setting, and
+    /// `old_spec` receives the previous setting. Both may be null. `unit_nanos` is 1 for a `timespec` and
+    /// 1,000 for a `timeval`.
     Set { timer: KernelTimer, is_absolute: bool, new_spec: u64, old_spec: u64, unit_nanos: u64 },
     /// Writes the remaining time of a timer to `address`.
     Get { timer: KernelTimer, address: u64, unit_nanos: u64 },
@@ -839,7 +850,8 @@ pub(crate) enum StatLayout {
     Statx,
 }
 
-/// The address of the access time and the modification time that a call sets. Null stands for the current time.
+/// The address of the access time and the modification time that a call sets.
+/// Null stands for the current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NewTimes {
     Both(u64),
@@ -981,7 +993,8 @@ pub(crate) struct Transfer {
     pub(crate) data: Data,
     /// The offset in the file, if the call takes one.
     pub(crate) offset: Option<u64>,
-    /// The `RWF_*` flags, if the call takes them. With such a call, an offset of -1 stands for the position of the file.
+    /// The `RWF_*` flags, if the call takes them.
+    /// With such a call, an offset of -1 stands for the position of the file.
     pub(crate) file_flags: Option<i32>,
     /// The `MSG_*` flags, if the call is only for sockets.
     pub(crate) socket_flags: Option<i32>,
@@ -989,7 +1002,8 @@ pub(crate) struct Transfer {
     pub(crate) peer: SocketAddress,
 }
 
-/// The address of a `struct sockaddr`, and its length. If the call returns the structure, the second word points to the length.
+/// The address of a `struct sockaddr`, and its length.
+/// If the call returns the structure, the second word points to the length.
 pub(crate) type SocketAddress = [u64; 2];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,8 @@
-//! The tracer of one node, as a run sees it. It joins the scheduler, the files and the network, which do not know each other's state.
+//! The tracer of one node, as a run sees it.
+//! It joins the scheduler, the files and the network, which do not know each other's state.
 //!
-//! The kernel allows ptrace requests for a process only from the thread that began to trace it. All times are nanoseconds of virtual time.
+//! The kernel allows ptrace requests for a process only from the thread that began to trace it.
+//! All times are nanoseconds of virtual time.
 
 use std::io;
 use std::net::SocketAddr;
@@ -122,7 +124,8 @@ impl Tracer {
         self.files.host = host;
     }
 
-    /// Lets the programs that the node's first process starts begin with the default action for every signal, as that process does.
+    /// Lets the programs that the node's first process starts begin with the default action for every signal,
+    /// as that process does.
     ///
     /// A shell makes its background commands ignore SIGINT and SIGQUIT, and no portable script can undo that.
     pub fn treat_root_as_launcher(&mut self) {
@@ -142,7 +145,8 @@ impl Tracer {
         self.node.root().incarnation
     }
 
-    /// Returns whether the program can be forked. Go programs cannot, because they seed their runtime from AT_RANDOM at exec.
+    /// Returns whether the program can be forked.
+    /// Go programs cannot, because they seed their runtime from AT_RANDOM at exec.
     pub fn can_fork(&self) -> bool {
         !self.node.root().is_go
     }
@@ -200,7 +204,8 @@ impl Tracer {
         }
     }
 
-    /// Lets the monotonic clock of a new process with a disk show the uptime of its node. `origin` is the node's time at this tracer's time 0.
+    /// Lets the monotonic clock of a new process with a disk show the uptime of its node.
+    /// `origin` is the node's time at this tracer's time 0.
     pub fn align_uptime(&mut self, origin: Time) {
         if self.files.mount.is_some() {
             let uptime = self.files.host.lock().kernel(self.incarnation().node).uptime_at(origin);
@@ -215,8 +220,8 @@ impl Tracer {
 
     /// Resets virtual time to 0 without setting the program's clocks back.
     ///
-    /// The clocks are first rounded up to a multiple of 100 ms. This hides the number of clock reads during startup, which varies, for
-    /// example with a cold disk cache.
+    /// The clocks are first rounded up to a multiple of 100 ms.
+    /// This hides the number of clock reads during startup, which varies, for example with a cold disk cache.
     pub fn reset_time(&mut self) {
         const GRANULARITY_NANOS: u64 = 100_000_000;
         let now = (self.now() + 1).next_multiple_of(GRANULARITY_NANOS);
@@ -232,7 +237,8 @@ impl Tracer {
         deadlines::first_deadline(&self.node).into_iter().chain(retransmission).min()
     }
 
-    /// Ends the earliest wait or fires the earliest timer. Returns false if nothing is due. A retransmission waits for `exchange_packets`.
+    /// Ends the earliest wait or fires the earliest timer. Returns false if nothing is due.
+    /// A retransmission waits for `exchange_packets`.
     pub fn expire_next(&mut self) -> bool {
         let due = self.first_deadline().filter(|due| *due <= self.now());
         due.map(|due| deadlines::expire(&mut self.node, due)).is_some()
@@ -281,7 +287,8 @@ impl Tracer {
         self.node.scheduler.retry_blocked();
     }
 
-    /// Like `retry_blocked`, and also wakes the threads whose futexes a process of another tracer has changed.
+    /// Like `retry_blocked`, and also wakes the threads whose futexes a process of another tracer has
+    /// changed.
     pub fn retry_waits(&mut self) {
         self.retry_blocked();
         futex_calls::wake_changed_futexes(&mut self.node);
@@ -319,8 +326,8 @@ impl Tracer {
         }
     }
 
-    /// Returns the source file of Python that the programs have read after `count` others, if they have a disk.
-    /// Python reads the source of a module only if it has no compiled form.
+    /// Returns the source file of Python that the programs have read after `count` others, if they have a
+    /// disk. Python reads the source of a module only if it has no compiled form.
     pub fn find_python_source(&self, count: usize) -> Option<&std::path::Path> {
         Some(self.files.mount.as_ref()?.python_sources.get_index(count)?)
     }

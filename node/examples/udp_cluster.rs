@@ -1,9 +1,10 @@
-//! A node in an event loop of its own: three processes replicate a set over UDP, and each keeps it in a folder.
+//! A node in an event loop of its own: three processes replicate a set over UDP, and each keeps it in a
+//! folder.
 //!
 //!     cargo run -p rumormill-node --example udp_cluster -- FOLDER
 //!
-//! The program starts itself three times, adds a value at one node, and waits until all have it. Then it kills them, starts them again,
-//! and reads what they have kept. `run_node` is the part to copy.
+//! The program starts itself three times, adds a value at one node, and waits until all have it.
+//! Then it kills them, starts them again, and reads what they have kept. `run_node` is the part to copy.
 #![allow(clippy::disallowed_methods, clippy::print_stdout, reason = "the loop around a node does real I/O")]
 
 use std::collections::BTreeMap;
@@ -141,7 +142,8 @@ fn send(socket: &UdpSocket, to: SocketAddr, content: &impl Serialize) -> Result<
     Ok(())
 }
 
-/// Runs a child process: it prints its address, reads those of all nodes, and then runs its node until its parent closes stdin.
+/// Runs a child process: it prints its address, reads those of all nodes, and then runs its node until its
+/// parent closes stdin.
 fn run_child(me: NodeId, folder: &Path) -> Result<()> {
     let socket = UdpSocket::bind(ANY_PORT)?;
     println!("{}", socket.local_addr()?);

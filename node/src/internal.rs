@@ -1,4 +1,5 @@
-//! What the simulator and the tracer need from this crate, but does not re-export. Nothing here is promised to users.
+//! What the simulator and the tracer need from this crate, but does not re-export.
+//! Nothing here is promised to users.
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 use crate::node::file_operation::FileOperation;

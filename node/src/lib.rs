@@ -1,7 +1,9 @@
-//! The interface of a [`Node`](node::Node), its wire format, and the hosts that run it for real. There is no simulator in this crate.
+//! The interface of a [`Node`](node::Node), its wire format, and the hosts that run it for real.
+//! There is no simulator in this crate.
 //!
-//! A library that implements a protocol depends on this crate, and on `rumormill` only for its tests and tools. `rumormill` has the same
-//! items under the same paths, and its promise for later versions covers those paths here, too.
+//! A library that implements a protocol depends on this crate, and on `rumormill` only for its tests and
+//! tools. `rumormill` has the same items under the same paths, and its promise for later versions covers
+//! those paths here, too.
 //!
 //! | you want to | look at |
 //! |---|---|

@@ -1,4 +1,5 @@
-//! The first runs of a hunt, and the plan that follows from them: one run without faults, and then some without a node that matters.
+//! The first runs of a hunt, and the plan that follows from them: one run without faults, and then some
+//! without a node that matters.
 //!
 //! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.
 
@@ -29,7 +30,8 @@ const CALM_SECONDS: u64 = 3;
 
 const OUTAGE_START: Time = Time::from_nanos(CALM_SECONDS * 1_000_000_000);
 
-/// Maximum number of servers that are taken away in turn, as long as the clients of the others notice nothing.
+/// Maximum number of servers that are taken away in turn, as long as the clients of the others notice
+/// nothing.
 const MAX_TRIED_SERVERS: usize = 4;
 
 /// Maximum number of requests in a run with an outage.
@@ -58,7 +60,8 @@ const OUTAGES_WITHOUT_PEERS: [OutageSeconds; 2] = [
     OutageSeconds { before: CALM_SECONDS, during: 1, after: 6 },
 ];
 
-/// From this unit on, a run has room for so few rounds that most would have no failover. Then every other one begins with one.
+/// From this unit on, a run has room for so few rounds that most would have no failover.
+/// Then every other one begins with one.
 const SLOW_UNIT: Span = Span::from_secs(10);
 
 /// What the outage of one node has shown.
@@ -149,7 +152,8 @@ fn measure(
 }
 
 impl Calibration<'_> {
-    /// Returns the nodes to take away, each with its fault. There are none if the interval of the faults is given.
+    /// Returns the nodes to take away, each with its fault.
+    /// There are none if the interval of the faults is given.
     fn list_outages(&self, busiest: NodeId) -> Vec<(NodeId, FaultKind)> {
         if self.settings.faults.interval.is_some() {
             return Vec::new();
@@ -259,7 +263,8 @@ fn choose_opening(scenario: &Scenario, node: NodeId, fault: FaultKind, pace: Pac
 
 /// Returns the nodes to take away one after another, each with a fault of the scenario's kinds that does so.
 ///
-/// The busiest node comes first. Among servers it may be a replica that no request needs, so one node of each role follows, and then the others.
+/// The busiest node comes first. Among servers it may be a replica that no request needs, so one node of each
+/// role follows, and then the others.
 fn list_outages(scenario: &Scenario, file: Option<&Deployment>, busiest: NodeId) -> Vec<(NodeId, FaultKind)> {
     let kinds = scenario.nemesis.as_ref().map_or(&[][..], |nemesis| &nemesis.kinds);
     let members = scenario.members();

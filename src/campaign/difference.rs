@@ -1,4 +1,5 @@
-//! Opens and recognizes trace files, and finds the first difference between two of them. Also provides a temporary folder for traces.
+//! Opens and recognizes trace files, and finds the first difference between two of them.
+//! Also provides a temporary folder for traces.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -20,7 +21,8 @@ use crate::watch::trace_reader::{header, is_newer_than, is_same_event, is_trace}
 /// Number of equal events that are shown before the difference.
 const CONTEXT_EVENTS: usize = 4;
 
-/// If two lines first differ after more characters than this, the mark stands under excerpts, because the lines may be wrapped.
+/// If two lines first differ after more characters than this, the mark stands under excerpts, because the
+/// lines may be wrapped.
 const MAX_MARKED_COLUMN: usize = 80;
 const EXCERPT_CHARS: usize = 60;
 
@@ -35,7 +37,8 @@ pub(crate) struct Difference {
     lines: [(&'static str, String); 2],
 }
 
-/// Compares two traces line by line, without their headers, log lines and results. Each trace is given with its label for the report.
+/// Compares two traces line by line, without their headers, log lines and results.
+/// Each trace is given with its label for the report.
 pub(crate) fn find_first_difference(
     traces: [(&'static str, &Path); 2],
 ) -> Result<Option<Difference>, Failure> {
@@ -50,7 +53,8 @@ pub(crate) fn find_first_difference(
     for event_number in 1_u64.. {
         let (mut a, mut b) = (trace_a.next_event()?, trace_b.next_event()?);
         while !matches!((&a, &b), (Some(a), Some(b)) if is_same_event(a, b)) {
-            // An older engine does not write the kinds of events that were added later. Skip those in the other trace.
+            // An older engine does not write the kinds of events that were added later.
+            // Skip those in the other trace.
             if a.as_deref().is_some_and(|line| is_newer_than(engine_b, line)) {
                 a = trace_a.next_event()?;
             } else if b.as_deref().is_some_and(|line| is_newer_than(engine_a, line)) {
@@ -153,7 +157,8 @@ pub(crate) fn is_trace_file(path: &Path) -> Result<bool, Failure> {
 
 /// Returns the first line of a file.
 pub(crate) fn read_first_line(path: &Path) -> Result<String, Failure> {
-    /// Maximum number of bytes to read. The header of a trace is far shorter, but other files may have very long lines.
+    /// Maximum number of bytes to read.
+    /// The header of a trace is far shorter, but other files may have very long lines.
     const MAX_HEADER_BYTES: u64 = 1 << 16;
     let mut line = String::new();
     let mut reader = open_text(path)?.take(MAX_HEADER_BYTES);

@@ -1,4 +1,5 @@
-//! What follows failing runs: they are sorted into different failures, and one of each is saved, repeated and shrunk.
+//! What follows failing runs: they are sorted into different failures, and one of each is saved, repeated and
+//! shrunk.
 //!
 //! Two runs have the same failure if their problems have the same identity, and a [comparison] shows that
 //! they need the same faults.
@@ -46,7 +47,8 @@ use shrink::{ScenarioRun, SearchLimits};
 const MAX_SEARCHES_OF_A_PROBLEM: usize = 3;
 const MAX_SEARCHES: usize = 8;
 
-/// Maximum number of identities that are told apart under one title. A check may print a new sentence in every run.
+/// Maximum number of identities that are told apart under one title.
+/// A check may print a new sentence in every run.
 const MAX_IDENTITIES_OF_A_TITLE: usize = 16;
 
 /// Maximum number of runs that are kept with one problem and set of faults. Further ones are only counted.
@@ -73,7 +75,8 @@ pub(crate) struct FailedRun {
     pub(super) strategy: Option<&'static str>,
 }
 
-/// Returns words for the strict disk, if the seed of a hunt has drawn it, and the shrinker has not removed it.
+/// Returns words for the strict disk, if the seed of a hunt has drawn it, and the shrinker has not removed
+/// it.
 fn name_strict_disk(scenario: &Scenario) -> Option<String> {
     scenario.system.as_ref()?.strict_disk.then(|| "the strict disk".to_owned())
 }
@@ -195,7 +198,8 @@ pub(super) struct Examined {
 }
 
 impl Examiner<'_> {
-    /// Saves and shrinks one run of each different failure. After a signal it still saves one of each problem.
+    /// Saves and shrinks one run of each different failure.
+    /// After a signal it still saves one of each problem.
     pub(super) fn examine(&self, failed: FailedRuns) -> Examined {
         let mut runs = failed.into_runs();
         let mut examined = Examined {

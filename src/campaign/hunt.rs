@@ -173,7 +173,8 @@ impl Hunt<'_> {
 
         let mut journal = lock(journal);
         journal.result.seeds.push(format_seeds(&seeds));
-        // What later seeds have found depends on the number of threads, and the result of `--fail-fast` must not.
+        // What later seeds have found depends on the number of threads, and the result of `--fail-fast` must
+        // not.
         if end != BatchEnd::Stopped(StopReason::FailFast) {
             journal.count_remaining();
         }

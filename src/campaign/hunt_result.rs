@@ -44,7 +44,8 @@ pub(crate) struct HuntResult {
     /// Number of runs with a verdict in which a fault took effect, and no known failure stopped the checks.
     #[serde(default)]
     pub(crate) judged_fault_runs: u64,
-    /// Whether threads of a server have computed without end in a run. That may be a bug, so the hunt does not pass.
+    /// Whether threads of a server have computed without end in a run.
+    /// That may be a bug, so the hunt does not pass.
     #[serde(default)]
     pub(crate) spins: bool,
     /// The first run that went differently when it was repeated.
@@ -293,7 +294,8 @@ impl HuntResult {
         self.add_failures(other.failures);
     }
 
-    /// Returns about how many runs would try all steps, if the hunt passes with fewer and has left some untried.
+    /// Returns about how many runs would try all steps, if the hunt passes with fewer and has left some
+    /// untried.
     pub(crate) fn count_runs_for_steps(&self) -> Option<u64> {
         let count = self.settings?.runs_for_steps?;
         (self.verdict() == Verdict::Pass && self.tally.runs < count && self.reached.steps.has_untried())
@@ -302,7 +304,8 @@ impl HuntResult {
 
     /// Returns why the hunt proves nothing, if it has found no failure and does not pass.
     ///
-    /// A pass of a hunt claims that the nodes survive faults. So its runs must pass, and must also have had faults and successes.
+    /// A pass of a hunt claims that the nodes survive faults.
+    /// So its runs must pass, and must also have had faults and successes.
     pub(crate) fn find_obstacle(&self) -> Option<Obstacle> {
         let Reach { requests, served, .. } = self.reached;
         let of_runs = self.judge_runs();

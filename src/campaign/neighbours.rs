@@ -1,9 +1,11 @@
-//! Searches the neighbourhood of a saved failure: the same requests and faults, with other timing and other random draws.
+//! Searches the neighbourhood of a saved failure: the same requests and faults, with other timing and other
+//! random draws.
 //!
-//! The faults of a system first go to [their steps](anchored). Then the search adds pauses, to find out how much
-//! time the program needs now, and alternates between moving one fault to something that the program does, and
-//! drawing all timing at random. The order of the neighbours depends on no clock and no number of threads. Only for
-//! a system whose file has no anchors, real time decides by default how many of them are run.
+//! The faults of a system first go to [their steps](anchored). Then the search adds pauses, to find out how
+//! much time the program needs now, and alternates between moving one fault to something that the program
+//! does, and drawing all timing at random. The order of the neighbours depends on no clock and no number of
+//! threads. Only for a system whose file has no anchors, real time decides by default how many of them are
+//! run.
 
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
@@ -33,15 +35,16 @@ use moves::{Moments, list_places, move_fault, with_longer_waits};
 use pauses::Step;
 pub(crate) use trial::{AnsweredRun, Finding, Trial};
 
-/// Least and greatest default number of neighbours. Long runs get fewer: they cost more, and each meets more faults.
+/// Least and greatest default number of neighbours.
+/// Long runs get fewer: they cost more, and each meets more faults.
 const DEFAULT_COUNTS: (u64, u64) = (30, 200);
 /// Number of events that all neighbours of a program's failure have together, by default.
 const EVENTS_OF_PROGRAMS: u64 = 300_000;
 /// The same for nodes in Rust.
 const EVENTS_OF_RUST_NODES: u64 = 30_000_000;
 
-/// Real time after which no further neighbour of a system begins by default, and the number that are run in any case. These include moves,
-/// pauses and random timing.
+/// Real time after which no further neighbour of a system begins by default, and the number that are run in
+/// any case. These include moves, pauses and random timing.
 const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
 const MIN_RUNS_OF_SYSTEM: u64 = 20;
 
@@ -61,10 +64,12 @@ const STEP_PAUSES_MS: [u64; 4] = [5, 50, 500, 5_000];
 /// The longest random pause or shift. Each halving of it is equally likely.
 const MAX_RANDOM_SPAN: Span = Span::from_secs(2);
 const MAX_HALVINGS: u64 = 12;
-/// The time by which the storm is extended for stalls, aimed faults and deviations, because a slower program may work after its end.
+/// The time by which the storm is extended for stalls, aimed faults and deviations, because a slower program
+/// may work after its end.
 const EXTRA_TIME: Span = Span::from_secs(1);
 
-/// Maximum number of faults, and of deviations, that are moved one by one. Each needs a run that shows where it can go.
+/// Maximum number of faults, and of deviations, that are moved one by one.
+/// Each needs a run that shows where it can go.
 const MAX_MOVED: usize = 6;
 /// Number of neighbours that are made before any of them runs.
 const BATCH_LEN: usize = 8;
@@ -98,7 +103,8 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// Runs about `max_runs` neighbours of a run whose scenario lists its requests and faults, until one fails.
+    /// Runs about `max_runs` neighbours of a run whose scenario lists its requests and faults, until one
+    /// fails.
     pub(crate) fn run(
         protocol: &'a dyn Protocol,
         best: Trial,
@@ -166,7 +172,8 @@ impl<'a> Search<'a> {
         if self.is_over() {
             return;
         }
-        // A system has booted before the scenario begins, so it rarely needs pauses. More often its fault has missed the step.
+        // A system has booted before the scenario begins, so it rarely needs pauses.
+        // More often its fault has missed the step.
         if saved.scenario.system.is_some() && self.max_runs > FIRST_MOVES {
             let base = with_longer_waits(saved.scenario.clone(), saved.last_answer_at + EXTRA_TIME);
             let moved = (0..FIRST_MOVES).filter_map(|number| self.move_one(&base, number)).collect();
@@ -239,8 +246,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Returns the neighbour with this number among those in which one fault or deviation has moved. They take turns, each going through
-    /// its places. `None` if that one has no more places.
+    /// Returns the neighbour with this number among those in which one fault or deviation has moved.
+    /// They take turns, each going through its places. `None` if that one has no more places.
     fn move_one(&mut self, base: &Scenario, number: u64) -> Option<Scenario> {
         let mut faults = list_movable_faults(base);
         if faults.len() > MAX_MOVED {
@@ -256,13 +263,15 @@ impl<'a> Search<'a> {
         let times = self.list_times(base, index);
         let (round, at) = (rank.checked_div(times.len())?, times[rank % times.len()]);
         let mut moved = base.clone();
-        // What a power loss keeps is drawn from its time, so each round has other draws. Other faults would only repeat themselves.
+        // What a power loss keeps is drawn from its time, so each round has other draws.
+        // Other faults would only repeat themselves.
         move_fault(&mut moved, index, at + Span::from_nanos(round as u64));
         let is_new = round == 0 || matches!(moved.faults[index].fault, FaultKind::Crash(_));
         is_new.then(|| self.place_deviations(moved, |_| 0))
     }
 
-    /// Returns the times to which a fault can move. They come from a run without it, because it cuts short what it hits.
+    /// Returns the times to which a fault can move.
+    /// They come from a run without it, because it cuts short what it hits.
     fn list_times(&mut self, base: &Scenario, index: usize) -> &[Time] {
         self.fault_times.entry((stable_hash(base), index)).or_insert_with(|| {
             let (mut without, mut moments) = (base.clone(), Moments::default());
@@ -273,8 +282,8 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Moves each deviation to a message or an input that occurs after the earlier ones. `rank` returns how many nearer places a deviation
-    /// skips. One without any place is removed, unless it is the first.
+    /// Moves each deviation to a message or an input that occurs after the earlier ones. `rank` returns how
+    /// many nearer places a deviation skips. One without any place is removed, unless it is the first.
     fn place_deviations(&mut self, mut scenario: Scenario, mut rank: impl FnMut(usize) -> usize) -> Scenario {
         if scenario.deviations.is_empty() || scenario.deviations.len() > MAX_MOVED {
             return scenario;
@@ -306,7 +315,8 @@ impl<'a> Search<'a> {
         scenario
     }
 
-    /// Draws the neighbour with this number: pauses, shifts of faults, what aimed faults wait for, and the seed.
+    /// Draws the neighbour with this number: pauses, shifts of faults, what aimed faults wait for, and the
+    /// seed.
     fn draw(&mut self, base: &Scenario, number: u64) -> Scenario {
         let stream = &mut Key::new(number, "regress").stream();
         let longest = draw_longest(stream);
@@ -339,7 +349,8 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Removes the warnings that a run has left something out, if a neighbour has not. After a fix, the saved fault often precedes the only answer.
+/// Removes the warnings that a run has left something out, if a neighbour has not.
+/// After a fix, the saved fault often precedes the only answer.
 fn drop_covered_warnings(run: &mut Summary, neighbour: &Summary) {
     let is_covered = |kind: &WarningKind| {
         kind.topic == WarningTopic::LeftOut && !neighbour.warning_kinds.values().any(|other| other == kind)
@@ -356,7 +367,8 @@ fn draw_small(stream: &mut Stream, odds: u64) -> usize {
     std::iter::repeat_with(|| stream.below(odds)).take_while(|draw| *draw > 0).count()
 }
 
-/// Returns whether a fault wipes a disk or never ends. Even a correct node then depends on what was replicated before, so only pauses are safe.
+/// Returns whether a fault wipes a disk or never ends.
+/// Even a correct node then depends on what was replicated before, so only pauses are safe.
 fn has_lasting_damage(scenario: &Scenario) -> bool {
     scenario
         .faults

@@ -23,7 +23,8 @@ const MIN_RATE: f64 = 2.0;
 /// A response is late if it takes this much longer than twice the slowest one in `WARM_PERIOD`.
 const LATENESS: Span = Span::from_millis(100);
 
-/// Time before an outage in which responses count as normal. Earlier ones may have waited for the first election.
+/// Time before an outage in which responses count as normal.
+/// Earlier ones may have waited for the first election.
 const WARM_PERIOD: Span = Span::from_secs(1);
 
 /// How long the system took to serve again.
@@ -36,7 +37,8 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
-    /// Returns the unit of the rules, in whole tenths of a second. The longest faults then outlast a failover.
+    /// Returns the unit of the rules, in whole tenths of a second.
+    /// The longest faults then outlast a failover.
     pub(crate) fn to_unit(self) -> Span {
         let seconds = Span::from_nanos(self.failover_ns.or(self.restart_ns).unwrap_or(0)).as_secs_f64();
         let unit = (3.0 * seconds).min(2.0 * seconds + 2.0);
@@ -58,7 +60,8 @@ pub(crate) struct Cost {
 }
 
 impl Cost {
-    /// Returns the requests per second for a run of this many seconds. Within the bounds of their number, they cost as much as the rest of the run.
+    /// Returns the requests per second for a run of this many seconds.
+    /// Within the bounds of their number, they cost as much as the rest of the run.
     pub(crate) fn to_rate(self, time_limit: f64, counts: RangeInclusive<f64>) -> f64 {
         let count = (EVENTS_OF_STARTS + self.per_idle_second * time_limit) / self.per_request.max(1.0);
         (count.clamp(*counts.start(), *counts.end()) / time_limit.max(1.0)).round().max(MIN_RATE)
@@ -78,7 +81,8 @@ pub(crate) struct Stress {
 }
 
 impl Stress {
-    /// Returns the load of `count` requests, or of as many as fit into the time limit, for clients that can send `capacity` per second.
+    /// Returns the load of `count` requests, or of as many as fit into the time limit, for clients that can
+    /// send `capacity` per second.
     pub(crate) fn new(capacity: f64, time_limit: f64, count: f64) -> Stress {
         let rate = capacity.min(count).ceil();
         Stress { time_limit_ns: ((count / rate).ceil().min(time_limit) * 1e9) as u64, rate }
@@ -127,7 +131,8 @@ impl RequestLog {
         Cost { per_request: of_requests / self.requests.len().max(1) as f64, per_idle_second }
     }
 
-    /// Returns the requests per second that this many clients send if none is ever idle. It is infinite if responses take no time.
+    /// Returns the requests per second that this many clients send if none is ever idle.
+    /// It is infinite if responses take no time.
     pub(crate) fn measure_capacity(&self, client_count: u32) -> f64 {
         f64::from(client_count) * self.requests.len().max(1) as f64 / self.open_seconds
     }
@@ -141,7 +146,8 @@ impl RequestLog {
         Pace { failover_ns: failover.map(Span::as_nanos), restart_ns: restart.map(Span::as_nanos) }
     }
 
-    /// Returns whether another node has behaved differently during an outage: it has failed a request or served it late, or has begun to serve.
+    /// Returns whether another node has behaved differently during an outage: it has failed a request or
+    /// served it late, or has begun to serve.
     pub(crate) fn has_disturbance(&self, absent: NodeId, outage: &Range<Time>) -> bool {
         let (mut slowest, mut serving, mut failing) = (Span::ZERO, IndexSet::default(), IndexSet::default());
         for request in self.requests.values().filter(|request| request.sent < outage.start) {
@@ -160,7 +166,8 @@ impl RequestLog {
         })
     }
 
-    /// A failover is over when each other node that serves at all has begun to serve several requests in a row.
+    /// A failover is over when each other node that serves at all has begun to serve several requests in a
+    /// row.
     fn find_failover(&self, absent: NodeId, outage: &Range<Time>) -> Option<Span> {
         let mut by_node: IndexMap<NodeId, Vec<Request>> = IndexMap::default();
         for request in
@@ -231,7 +238,8 @@ mod tests {
         Time::ZERO + Span::from_secs(second as u64)
     }
 
-    /// Each text is a node, with a request in each second: `+` is served at once, and `~` after a second. n0 is away from 2 s to 11 s.
+    /// Each text is a node, with a request in each second: `+` is served at once, and `~` after a second. n0
+    /// is away from 2 s to 11 s.
     fn to_log(nodes: &[&str]) -> RequestLog {
         let requests = (0..).zip(nodes).flat_map(|(node, text)| {
             let to_request = move |(second, mark)| Request {

@@ -1,7 +1,7 @@
 //! Turns a seed of a hunt into a run, and says what the hunt leaves out.
 //!
-//! The plan knows no real time and no other seed's result, so a seed is the same run on every machine. The cost of
-//! a run is counted in requests and in starts of programs, which do not depend on the machine either.
+//! The plan knows no real time and no other seed's result, so a seed is the same run on every machine. The
+//! cost of a run is counted in requests and in starts of programs, which do not depend on the machine either.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -170,8 +170,9 @@ impl Basis {
                 self.draws_disk && Key::new(seed, "strict").stream().below(STRICT_SHARE) == 0;
         }
 
-        // A restart costs far more than any other fault, so a run gets a multiple of the starts that it has anyway.
-        // A client starts for the load, and again for the final requests. Nodes in Rust restart for free.
+        // A restart costs far more than any other fault, so a run gets a multiple of the starts that it has
+        // anyway. A client starts for the load, and again for the final requests. Nodes in Rust restart for
+        // free.
         let client_starts = if self.nodes.has_client_programs() { 2 * scenario.client_count() } else { 0 };
         let starts = scenario.members().present_count() + client_starts + OTHER_STARTS;
         PlannedRun {
@@ -183,7 +184,8 @@ impl Basis {
         }
     }
 
-    /// Like [`begin`](Basis::begin), but with a [variant](variants) in place of the scenario, if the hunt has any.
+    /// Like [`begin`](Basis::begin), but with a [variant](variants) in place of the scenario, if the hunt has
+    /// any.
     pub(super) fn begin_variant(&self, timed: &TimedScenario, seed: u64, size: Size) -> PlannedRun {
         let index = Key::new(seed, "variant").stream().below(self.variants.len().max(1) as u64);
         let mut run = self.begin(self.variants.get(index as usize).unwrap_or(timed), seed, size);
@@ -216,7 +218,8 @@ impl Plan {
                 Err(Refusal::Error(failure)) => return Err(failure),
             }
         }
-        // A costly system may get only one run, and steps find the most in it. Other nodes first meet all kinds.
+        // A costly system may get only one run, and steps find the most in it.
+        // Other nodes first meet all kinds.
         let openers: &[&str] =
             if given.nodes.has_disks() { &[steps::NAME] } else { &[nemesis::NAME, swarm::NAME] };
         let openers =
@@ -258,8 +261,8 @@ impl Plan {
         PlannedRun { strategy: name, ..strategy.to_run(&self.basis, protocol, turn) }
     }
 
-    /// Returns the run that replaces one that was too small for a verdict or a fault. `None` if there is no larger
-    /// one.
+    /// Returns the run that replaces one that was too small for a verdict or a fault.
+    /// `None` if there is no larger one.
     pub(super) fn to_larger_run(&self, protocol: &dyn Protocol, small: &PlannedRun) -> Option<PlannedRun> {
         let larger = nemesis::to_largest_run(&self.basis, protocol, small.scenario.seed);
         // Faults in a row may leave a system no time to serve, however many requests it gets.

@@ -17,10 +17,12 @@ use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
-/// Time for which a node must be the busiest before that counts. Among equal nodes another one leads at almost every message.
+/// Time for which a node must be the busiest before that counts.
+/// Among equal nodes another one leads at almost every message.
 const MIN_LEAD: Span = Span::from_millis(500);
 
-/// Number of messages per node that must arrive meanwhile. Equal nodes that talk rarely lead for long by chance.
+/// Number of messages per node that must arrive meanwhile.
+/// Equal nodes that talk rarely lead for long by chance.
 const MIN_LEAD_MESSAGES: u64 = 8;
 
 /// Returns the groups of the faults that took effect in a run.
@@ -37,12 +39,14 @@ pub(crate) struct Reach {
     pub(crate) faults: BTreeMap<FaultGroup, u64>,
     /// How often, after all faults so far had ended, a further write was sent and succeeded.
     pub(crate) recoveries: u64,
-    /// How often another node became the busiest and stayed so for [`MIN_LEAD`] and [`MIN_LEAD_MESSAGES`], after the first fault of a run.
+    /// How often another node became the busiest and stayed so for [`MIN_LEAD`] and [`MIN_LEAD_MESSAGES`],
+    /// after the first fault of a run.
     pub(crate) busiest_changes: u64,
     pub(crate) requests: u64,
     /// The requests that succeeded, or got an error that tells the state.
     pub(crate) served: u64,
-    /// For each condition or pattern that should occur sometimes, and each rare path, the number of runs with it.
+    /// For each condition or pattern that should occur sometimes, and each rare path, the number of runs with
+    /// it.
     pub(crate) seen: BTreeMap<String, u64>,
     /// For each action that was drawn, how often its command has succeeded.
     pub(crate) actions: BTreeMap<String, u64>,

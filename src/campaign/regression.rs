@@ -1,4 +1,5 @@
-//! Decides whether a saved failure is fixed: its own run must pass, and so must its [neighbours](super::neighbours).
+//! Decides whether a saved failure is fixed: its own run must pass, and so must its
+//! [neighbours](super::neighbours).
 //!
 //! It knows no file and no option. A neighbour that fails is saved like any other failure.
 
@@ -58,15 +59,17 @@ pub(crate) struct Neighbours {
     /// Whether the limit on runs has left a step untried at which a fault may now belong.
     pub(crate) has_untried_steps: bool,
     pub(crate) tally: Tally,
-    /// A type of request that the failure needs, and that the system no longer serves. `None` if a run has failed.
+    /// A type of request that the failure needs, and that the system no longer serves.
+    /// `None` if a run has failed.
     pub(crate) unserved_type: Option<String>,
     /// The file of the neighbour that fails, if one does.
     pub(crate) file: Option<Result<PathBuf, Failure>>,
 }
 
 impl Retester {
-    /// Tests the failure with this `name`. `logged` makes its own run, and is the subject's protocol with the user's logs attached.
-    /// `saved_types` are the types of requests that succeeded in the saved run, if the file has them.
+    /// Tests the failure with this `name`. `logged` makes its own run, and is the subject's protocol with the
+    /// user's logs attached. `saved_types` are the types of requests that succeeded in the saved run, if the
+    /// file has them.
     pub(crate) fn retest(
         &self,
         subject: Subject,
@@ -152,7 +155,8 @@ impl Retester {
 }
 
 impl Retest {
-    /// Returns the identity of the saved failure if the run has another one. It counts as failed all the same, because that may hide the bug.
+    /// Returns the identity of the saved failure if the run has another one.
+    /// It counts as failed all the same, because that may hide the bug.
     pub(crate) fn find_replaced_identity<'a>(&self, saved: &'a SystemChoices) -> Option<&'a str> {
         let identity = saved.failure.as_deref()?;
         let checks = &self.scenario.system.as_ref()?.checks;
@@ -181,7 +185,8 @@ fn run_as_saved(
     logged: &dyn Protocol,
     scenario: &Scenario,
 ) -> (AnsweredRun, Option<Timeline>) {
-    // Repeating a run of a program takes long. A built-in protocol is faster without a timeline, and most runs pass.
+    // Repeating a run of a program takes long.
+    // A built-in protocol is faster without a timeline, and most runs pass.
     let mut timeline = scenario.program.is_some().then(new_timeline);
     let observer = timeline.as_mut().map(|timeline| timeline as &mut dyn Observer);
     let run = AnsweredRun::run(protocol, logged, scenario, observer);
@@ -198,13 +203,15 @@ fn run_as_saved(
     (run, timeline)
 }
 
-/// Returns whether other timing can matter. A scenario without faults that draws its requests was not saved for its timing.
+/// Returns whether other timing can matter.
+/// A scenario without faults that draws its requests was not saved for its timing.
 fn has_neighbours(scenario: &Scenario) -> bool {
     let Scenario { operations, faults, nemesis, deviations, .. } = scenario;
     operations.is_some() || nemesis.is_some() || !faults.is_empty() || !deviations.is_empty()
 }
 
-/// Returns what a run must meet once the bug is fixed: it passes, and keeps the bounds, unless they describe the failure.
+/// Returns what a run must meet once the bug is fixed: it passes, and keeps the bounds, unless they describe
+/// the failure.
 fn expect_pass(saved: &Expect) -> Expect {
     match saved.verdict {
         None | Some(Verdict::Pass) => Expect { bounds: saved.bounds.clone(), ..Expect::default() },

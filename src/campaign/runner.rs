@@ -1,7 +1,8 @@
 //! The loop that runs seeds in parallel, until the last one, a failure, a deadline or a signal.
 //!
-//! The results are always those of the first seeds, without a gap. So a command that stops early reports the same as the command with
-//! that shorter range. The first failure does not depend on the number of threads; how many seeds fit into a time does.
+//! The results are always those of the first seeds, without a gap. So a command that stops early reports the
+//! same as the command with that shorter range. The first failure does not depend on the number of threads;
+//! how many seeds fit into a time does.
 
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
@@ -104,7 +105,8 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Makes the runs in parallel, and passes their results to `on_result` in order. Returns why it has ended, and the number of results.
+    /// Makes the runs in parallel, and passes their results to `on_result` in order.
+    /// Returns why it has ended, and the number of results.
     ///
     /// The first seed always begins, even after the time of `--for`.
     pub(crate) fn run<T: Send>(
@@ -126,7 +128,8 @@ impl<'a> Batch<'a> {
         let Batch { runs_per_seed, stop, interrupt, stored: (stored_runs, mut failures), .. } = *self;
         let first = self.runs.start;
         let deadline = stop.duration.map(|duration| now() + duration);
-        // A worker lowers this as soon as it sees a failure. When a result is delivered, all earlier runs have had their say.
+        // A worker lowers this as soon as it sees a failure.
+        // When a result is delivered, all earlier runs have had their say.
         let end = Arc::new(AtomicU64::new(self.runs.end));
         let may_start = |number: &u64| {
             let begins_later_seed = *number > first && (number - first).is_multiple_of(runs_per_seed);

@@ -1,7 +1,7 @@
 //! Updates the requests of a saved failure after the load of its system file has changed.
 //!
-//! A saved failure lists its requests, but is judged by today's checks, which may need a new final request or a new name of a request.
-//! With an unchanged load, it stays as it is.
+//! A saved failure lists its requests, but is judged by today's checks, which may need a new final request or
+//! a new name of a request. With an unchanged load, it stays as it is.
 
 use serde_json::{Map, Value};
 
@@ -39,7 +39,8 @@ impl Shape {
     }
 }
 
-/// Gives a saved scenario the final requests and the names of requests that the load has today. Returns a sentence for each change.
+/// Gives a saved scenario the final requests and the names of requests that the load has today.
+/// Returns a sentence for each change.
 pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
     let Some(sample) = sample_load(subject, saved) else { return Vec::new() };
     let obsolete = find_obsolete(subject, saved, &sample);
@@ -72,7 +73,8 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
     changes
 }
 
-/// Returns a type of request that a saved failure needs, and that succeeds neither in a run that has passed nor without faults.
+/// Returns a type of request that a saved failure needs, and that succeeds neither in a run that has passed
+/// nor without faults.
 ///
 /// `saved_types` have succeeded in the failing run, if that is known. `served` have succeeded now.
 pub(crate) fn find_unserved_type(
@@ -85,7 +87,8 @@ pub(crate) fn find_unserved_type(
         return None;
     }
     let listed: IndexSet<String> = list_shapes(saved).into_iter().map(|shape| shape.name).collect();
-    // A fix may reject the very request that has crashed a server. But if a fault has hit the only request, that one is still needed.
+    // A fix may reject the very request that has crashed a server.
+    // But if a fault has hit the only request, that one is still needed.
     let has_several_requests = saved.operations.as_ref().is_some_and(|operations| operations.len() > 1);
     let needs_a_success = !saved.faults.is_empty() || (saved_types.is_none() && has_several_requests);
     let find = |served: &IndexSet<String>| {
@@ -129,7 +132,8 @@ fn list_shapes(scenario: &Scenario) -> IndexSet<Shape> {
     scenario.operations.iter().flatten().map(|operation| Shape::of(&operation.request)).collect()
 }
 
-/// Returns the shapes of the saved requests that the load does not print today, and that never succeed in a run without faults.
+/// Returns the shapes of the saved requests that the load does not print today, and that never succeed in a
+/// run without faults.
 fn find_obsolete(subject: Subject, saved: &Scenario, sample: &Scenario) -> IndexSet<Shape> {
     let list_all = |scenario: &Scenario| {
         let mut shapes = list_shapes(scenario);
@@ -165,7 +169,8 @@ impl Observer for UnprovenShapes {
     }
 }
 
-/// Returns each obsolete shape of the load with its new one, if the load has exactly one new type with the same fields.
+/// Returns each obsolete shape of the load with its new one, if the load has exactly one new type with the
+/// same fields.
 fn find_renamed(obsolete: &IndexSet<Shape>, saved: &Scenario, sample: &Scenario) -> Vec<(Shape, Shape)> {
     let old_shapes = list_shapes(saved);
     let new_shapes = &list_shapes(sample) - &old_shapes;
@@ -178,7 +183,8 @@ fn find_renamed(obsolete: &IndexSet<Shape>, saved: &Scenario, sample: &Scenario)
     renamed
 }
 
-/// Inserts the present requests whose form no saved one has. The saved ones stay, because they may name the keys of the saved load.
+/// Inserts the present requests whose form no saved one has.
+/// The saved ones stay, because they may name the keys of the saved load.
 fn add_new_requests(saved: &mut Vec<Raw>, present: &[Raw], to_form: fn(&Raw) -> String) {
     let saved_forms: IndexSet<String> = saved.iter().map(to_form).collect();
     let present_forms: IndexSet<String> = present.iter().map(to_form).collect();

@@ -1,4 +1,5 @@
-//! The seeds of a test: runs them in parallel, counts them with their figures, and keeps the one run that the report explains.
+//! The seeds of a test: runs them in parallel, counts them with their figures, and keeps the one run that the
+//! report explains.
 
 use std::time::Duration;
 

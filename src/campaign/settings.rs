@@ -1,7 +1,7 @@
 //! The settings of a test or a hunt, from which its scenarios are made.
 //!
-//! A setting is `None` while it is open. It takes the first value of these: the option, the file, the calibration of a hunt, the default.
-//! Only this module knows that order.
+//! A setting is `None` while it is open. It takes the first value of these: the option, the file, the
+//! calibration of a hunt, the default. Only this module knows that order.
 
 use rumormill_core::internal::DiskModel;
 use serde_json::Value;
@@ -149,7 +149,8 @@ impl NodeKind {
 }
 
 impl Settings {
-    /// Fills the open settings from a scenario file, whose faults and requests a hunt then adds to. `document` is that of `scenario`.
+    /// Fills the open settings from a scenario file, whose faults and requests a hunt then adds to.
+    /// `document` is that of `scenario`.
     pub(crate) fn merge_scenario(&mut self, scenario: &Scenario, mut document: Document) {
         let path = format!("workload.{}", scenario.workload.name);
         let load = &mut self.load;
@@ -190,7 +191,8 @@ impl Settings {
         self.scenario_file = Some(document);
     }
 
-    /// Fills the open settings from the system file, if there is one. Its time limit stays open, because a hunt may need longer runs.
+    /// Fills the open settings from the system file, if there is one.
+    /// Its time limit stays open, because a hunt may need longer runs.
     pub(crate) fn merge_system_file(&mut self) {
         let Some(file) = self.nodes.system_file() else { return };
         self.node_count = self.node_count.or(Some(file.members().id_count()));

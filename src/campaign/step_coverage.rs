@@ -1,4 +1,5 @@
-//! Which faults a hunt has tried at which steps. It is a set, so runs and shards add up in any order, and repetitions do not make it grow.
+//! Which faults a hunt has tried at which steps.
+//! It is a set, so runs and shards add up in any order, and repetitions do not make it grow.
 
 use std::collections::BTreeMap;
 

@@ -18,7 +18,8 @@ fn has_result(folder: &Path) -> bool {
     folder.join(RESULT).exists()
 }
 
-/// Returns whether a hunt has used this folder. One that was killed before its first failure has left only the folder for those.
+/// Returns whether a hunt has used this folder.
+/// One that was killed before its first failure has left only the folder for those.
 pub(crate) fn is_stored_hunt(folder: &Path) -> bool {
     has_result(folder) || (folder.join(FOLDER).is_dir() && count_entries(folder) == Some(1))
 }
@@ -39,7 +40,8 @@ fn create(folder: &Path) -> Result<(), Failure> {
         .map_err(|error| Failure::io(&format!("{name}: cannot be created; choose another --out"), &error))
 }
 
-/// Creates the folder of a hunt. If the same hunt has left it unfinished, as a job that is requeued does, returns the failures in it.
+/// Creates the folder of a hunt.
+/// If the same hunt has left it unfinished, as a job that is requeued does, returns the failures in it.
 pub(super) fn reopen(folder: &Path, hunt: &HuntResult) -> Result<Vec<Finding>, Failure> {
     if let Ok(earlier) = read(folder)
         && !earlier.complete
@@ -119,7 +121,8 @@ fn read(folder: &Path) -> Result<HuntResult, Failure> {
     Ok(result)
 }
 
-/// Joins the hunts in `parts`, and stores the whole in `target`. The folder of a shard that was killed counts as a missing shard.
+/// Joins the hunts in `parts`, and stores the whole in `target`.
+/// The folder of a shard that was killed counts as a missing shard.
 pub(crate) fn merge(parts: &[PathBuf], target: &Path) -> Result<HuntResult, Failure> {
     let was_killed = |folder: &&PathBuf| {
         !has_result(folder) && (is_stored_hunt(folder) || count_entries(folder) == Some(0))

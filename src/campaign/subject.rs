@@ -72,7 +72,8 @@ impl Subject {
         Some(saved)
     }
 
-    /// Returns a hash of the commands, variables and disks of the program. It leaves out where the program or its file is.
+    /// Returns a hash of the commands, variables and disks of the program.
+    /// It leaves out where the program or its file is.
     pub(crate) fn to_hash(self) -> Option<String> {
         let RunningProgram { options, deployment, .. } = self.program?;
         let mut deployment = deployment.cloned();
@@ -84,7 +85,8 @@ impl Subject {
         Some(format!("{:016x}", stable_hash(&format!("{deployment:?} {variables:?} {disk:?}"))))
     }
 
-    /// Returns the date at which clocks begin, if it depends on today's. A command that repeats a run must then name it.
+    /// Returns the date at which clocks begin, if it depends on today's.
+    /// A command that repeats a run must then name it.
     pub(crate) fn implied_date(self) -> Option<Date> {
         match self.program?.start_date? {
             StartDate::Default(date) => Some(date),
@@ -101,7 +103,8 @@ impl Subject {
     }
 }
 
-/// Returns an error with the logs if the servers of a run did not start. Nothing was tested, so there is nothing to save or to shrink.
+/// Returns an error with the logs if the servers of a run did not start.
+/// Nothing was tested, so there is nothing to save or to shrink.
 pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
     #[cfg(unix)]
     if let Some(problem) = summary.problems.first().filter(|_| summary.ended == Time::ZERO)

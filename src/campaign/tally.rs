@@ -1,6 +1,8 @@
-//! The sum of many runs: their verdicts, their warnings and their faults. Every command that makes many runs counts them here.
+//! The sum of many runs: their verdicts, their warnings and their faults.
+//! Every command that makes many runs counts them here.
 //!
-//! A tally knows no scenario and no command. What it serializes is part of a stored hunt, and adds up over shards.
+//! A tally knows no scenario and no command.
+//! What it serializes is part of a stored hunt, and adds up over shards.
 
 use rumormill_core::internal::FaultCoverage;
 use serde::{Deserialize, Serialize};

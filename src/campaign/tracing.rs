@@ -27,10 +27,11 @@ use crate::workload::Verdict;
 pub(crate) struct RecordOptions<'a> {
     /// The path of the trace.
     pub(crate) trace: Option<&'a Path>,
-    /// If `Some`, the trace ends with the run's report; the value says whether command-line options changed the scenario.
-    /// `None` for traces that are only compared with each other.
+    /// If `Some`, the trace ends with the run's report; the value says whether command-line options changed
+    /// the scenario. `None` for traces that are only compared with each other.
     pub(crate) final_report: Option<Overridden>,
-    /// If `Some`, the run is recorded in memory for an HTML page. The contents of messages are kept only within this window.
+    /// If `Some`, the run is recorded in memory for an HTML page.
+    /// The contents of messages are kept only within this window.
     pub(crate) page_window: Option<Window>,
     /// Whether a run that fails gets a timeline, for the diagram of a short report.
     pub(crate) wants_timeline: bool,
@@ -38,7 +39,8 @@ pub(crate) struct RecordOptions<'a> {
     pub(crate) will_shrink: bool,
 }
 
-/// A finished run. An error from writing the trace is kept in `trace_result`, so that the command can print the result first.
+/// A finished run.
+/// An error from writing the trace is kept in `trace_result`, so that the command can print the result first.
 pub(crate) struct TracedRun {
     pub(crate) summary: Summary,
     pub(crate) trace_result: Result<(), Failure>,
@@ -65,7 +67,8 @@ impl FirstRun {
     }
 }
 
-/// Runs a scenario in virtual time, and records what `options` asks for. After an interrupt, the trace keeps the events so far.
+/// Runs a scenario in virtual time, and records what `options` asks for.
+/// After an interrupt, the trace keeps the events so far.
 pub(crate) fn run(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
@@ -77,8 +80,8 @@ pub(crate) fn run(
 
 /// Like [`run`], but also returns the explicit scenario that `requests` makes of the run.
 ///
-/// With `requests`, no run is made for the diagram. If the timeline is not complete, the caller passes this run as the `first` of the next
-/// one, which then also keeps the events near the failure.
+/// With `requests`, no run is made for the diagram. If the timeline is not complete, the caller passes this
+/// run as the `first` of the next one, which then also keeps the events near the failure.
 pub(crate) fn run_with_requests(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
@@ -94,7 +97,8 @@ pub(crate) fn run_with_requests(
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
         let mut recorder = page_window.map(new_recorder);
-        // Repeating a run of an external program takes long. A built-in protocol is faster without an observer, and most runs pass.
+        // Repeating a run of an external program takes long.
+        // A built-in protocol is faster without an observer, and most runs pass.
         let is_unseen = scenario.program.is_some() && first.as_ref().is_none_or(|first| !first.was_observed);
         let mut timeline = (wants_timeline && is_unseen).then(new_timeline);
         let mut focused =
@@ -149,7 +153,8 @@ pub(crate) fn run_with_requests(
 }
 
 impl TracedRun {
-    /// Compares a failure with its passing neighbours, for the diagrams of the report and the page. An interrupt only skips that.
+    /// Compares a failure with its passing neighbours, for the diagrams of the report and the page.
+    /// An interrupt only skips that.
     fn add_neighbours(
         &mut self,
         protocol: &'static dyn Protocol,
@@ -185,7 +190,8 @@ pub(crate) fn record_timeline(
     Some(timeline)
 }
 
-/// Repeats a failing run, and keeps the events that may explain its first problem. Returns `None` if the repetition is another run.
+/// Repeats a failing run, and keeps the events that may explain its first problem.
+/// Returns `None` if the repetition is another run.
 pub(crate) fn record_events(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -207,7 +213,8 @@ pub(crate) fn combine_observers<'a, W: Write>(
     MultiObserver(observers)
 }
 
-/// Serializes the report for the end of a trace. The replay command is omitted, because the trace may be read on another machine.
+/// Serializes the report for the end of a trace.
+/// The replay command is omitted, because the trace may be read on another machine.
 fn serialize_report(report: &ReportSummary) -> String {
     // A trace has ids, and not the names of a system's nodes.
     let _ids = NodeLabels::show(Vec::new());
@@ -215,7 +222,8 @@ fn serialize_report(report: &ReportSummary) -> String {
     serde_json::to_string(&report).expect("a result can be written as JSON")
 }
 
-/// Suffix of the error message for an interrupted run. Such a run lacks its final reads, so it cannot be judged.
+/// Suffix of the error message for an interrupted run.
+/// Such a run lacks its final reads, so it cannot be judged.
 pub(crate) const NOT_JUDGED: &str = ": the run had not ended, so nothing can be judged";
 
 /// An observer that writes a trace to a file.

@@ -1,7 +1,8 @@
-//! The fingerprint of the environment variables of a saved failure. Variables move a program's heap, so they can explain why a run is not the
-//! saved one.
+//! The fingerprint of the environment variables of a saved failure.
+//! Variables move a program's heap, so they can explain why a run is not the saved one.
 //!
-//! The file is meant to be committed, so it has neither their names nor their values. Only `--clean-env` withholds variables, because a program may need a new one.
+//! The file is meant to be committed, so it has neither their names nor their values.
+//! Only `--clean-env` withholds variables, because a program may need a new one.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,8 @@ use crate::sim::ENGINE;
 /// Begins a fingerprint. No name of a variable contains it.
 const FINGERPRINT_MARK: char = '=';
 
-/// Returns 32 bits for a set of names. Two sets that differ in one name differ by that name's own fingerprint.
+/// Returns 32 bits for a set of names.
+/// Two sets that differ in one name differ by that name's own fingerprint.
 fn fingerprint(names: impl IntoIterator<Item = impl AsRef<str>>) -> u32 {
     names.into_iter().fold(0, |bits, name| bits ^ stable_hash(name.as_ref()) as u32)
 }
@@ -34,7 +36,8 @@ pub(super) fn format_fingerprint(names: &BTreeSet<String>) -> String {
     format!("{FINGERPRINT_MARK}{:08x}", fingerprint(names))
 }
 
-/// Says what in its surroundings may explain that a run differs from the saved one. `names` are inherited now.
+/// Says what in its surroundings may explain that a run differs from the saved one.
+/// `names` are inherited now.
 pub(crate) fn describe_difference(
     saved: &SavedProgram,
     names: &BTreeSet<String>,

@@ -1,4 +1,5 @@
-//! `check`: validates a system file, or a scenario, which it prints with all defaults. Also prints the JSON Schemas of both.
+//! `check`: validates a system file, or a scenario, which it prints with all defaults.
+//! Also prints the JSON Schemas of both.
 
 use std::io::Write;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Results for a CI system: the file of `--junit`, and annotations on GitHub Actions.
 //!
-//! A command lists its runs as the cases of a [`Suite`]. This module knows no command, and does not change an exit code unless the file
-//! cannot be written.
+//! A command lists its runs as the cases of a [`Suite`].
+//! This module knows no command, and does not change an exit code unless the file cannot be written.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -200,7 +200,8 @@ impl CiArgs {
         export(self.junit.as_deref(), "--junit", &|| junit::format_suite(&suite, Duration::ZERO))
     }
 
-    /// Runs a command, and then writes its cases. An error of the command is a case, too, so that no passing result is left behind.
+    /// Runs a command, and then writes its cases.
+    /// An error of the command is a case, too, so that no passing result is left behind.
     ///
     /// `reserved` are the files that `--junit` must not overwrite.
     pub(super) fn report(

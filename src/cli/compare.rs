@@ -1,4 +1,5 @@
-//! `compare`: compares two stored sweeps and says whether the second is worse, or compares protocols with each other.
+//! `compare`: compares two stored sweeps and says whether the second is worse, or compares protocols with
+//! each other.
 
 use std::fmt::Write as _;
 use std::io::Write;
@@ -25,7 +26,8 @@ mod protocols;
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// The folder of the first sweep, written by `sweep --out`. Or a protocol, with settings if needed, such as gossip:fanout=4.
+    /// The folder of the first sweep, written by `sweep --out`.
+    /// Or a protocol, with settings if needed, such as gossip:fanout=4.
     #[arg(value_name = "BEFORE")]
     first: PathBuf,
     /// The second sweep, or the other protocols.
@@ -33,14 +35,16 @@ pub(super) struct Args {
     others: Vec<PathBuf>,
     #[command(flatten)]
     cluster: protocols::ClusterArgs,
-    /// Exit with 1 if a figure got worse by more than PERCENT, and the difference is statistically significant. New failures exit
-    /// with 1, too, unless they may be chance.
+    /// Exit with 1 if a figure got worse by more than PERCENT, and the difference is statistically
+    /// significant. New failures exit with 1, too, unless they may be chance.
     #[arg(long, value_name = "PERCENT", default_value_t = 0.0, value_parser = load::parse_percent)]
     worse_than: f64,
-    /// Figures to compare (default: the standard figures of the workload, and the figures that the scenario has bounds for).
+    /// Figures to compare (default: the standard figures of the workload, and the figures that the scenario
+    /// has bounds for).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = super::OUTPUT)]
     figures: Vec<String>,
-    /// Write a table to FILE as CSV, with a row for each figure of two sweeps, or for each protocol. Durations are in nanoseconds.
+    /// Write a table to FILE as CSV, with a row for each figure of two sweeps, or for each protocol.
+    /// Durations are in nanoseconds.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     export_csv: Option<PathBuf>,
     #[command(flatten)]
@@ -71,7 +75,8 @@ Exit codes: 0 BETTER or NOT WORSE; 1 WORSE, or MIXED (a figure got worse and
 another one better); 2 UNKNOWN (too few seeds, or unknown verdicts). For
 protocols: 1 if a run failed, 2 if a verdict is unknown.";
 
-/// Maximum number of changes that are all listed. If there are more, only the statistically significant ones are listed.
+/// Maximum number of changes that are all listed.
+/// If there are more, only the statistically significant ones are listed.
 const MAX_CHANGE_ROWS: usize = 20;
 /// Format version of the output of `--json`.
 const FORMAT: u32 = 1;
@@ -105,8 +110,9 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let [before, after] = folders.map(|folder| StoredSweep::open(protocols, folder));
     let (before, after) = (before?, after?);
     let columns = load::stored_columns(&args.figures, &after.base, &folders)?;
-    // Runs are paired by seed and by the label of their varied settings. If each sweep has only one combination of settings, the
-    // label is left empty, so that the runs are paired even if these settings differ.
+    // Runs are paired by seed and by the label of their varied settings. If each sweep has only one
+    // combination of settings, the label is left empty, so that the runs are paired even if these settings
+    // differ.
     let is_single_point = before.points.len() == 1 && after.points.len() == 1;
     let read_runs = |sweep: &StoredSweep<'_>| {
         let mut runs = ComparedRuns::default();
@@ -159,7 +165,8 @@ struct ComparisonReport<'a> {
     columns: &'a [Column],
     comparison: &'a Comparison,
     unknown: UnknownRuns,
-    /// Whether only the second sweep has runs that pass. The costs of the first are then no standard, so mere doubt about them decides nothing.
+    /// Whether only the second sweep has runs that pass.
+    /// The costs of the first are then no standard, so mere doubt about them decides nothing.
     is_repair: bool,
     /// By how many percent a figure may get worse before the verdict is WORSE: the option `--worse-than`.
     tolerance_percent: f64,
@@ -220,7 +227,8 @@ impl ComparisonReport<'_> {
         needed.min()
     }
 
-    /// Returns whether runs of the second sweep prove nothing, although those of the first did, or whether all of them prove nothing.
+    /// Returns whether runs of the second sweep prove nothing, although those of the first did, or whether
+    /// all of them prove nothing.
     fn lacks_verdicts(&self) -> bool {
         self.unknown.new > 0 || self.unknown.all == self.comparison.pairs
     }
@@ -242,7 +250,8 @@ impl ComparisonReport<'_> {
         }
     }
 
-    /// Returns the overall result. If significantly more runs fail, it is WORSE even if some figures got better.
+    /// Returns the overall result.
+    /// If significantly more runs fail, it is WORSE even if some figures got better.
     fn verdict(&self) -> &'static str {
         match (self.is_worse(), self.has_trend(Trend::Better)) {
             (true, true) if !self.comparison.fails_more() => "MIXED",

@@ -48,7 +48,8 @@ const SCENARIO_ARGS: [(&str, &str); 8] = [
     ("check", "scenario"),
 ];
 
-/// Makes zsh and fish complete file names as well as the names of built-in scenarios. Bash already offers files if no name matches.
+/// Makes zsh and fish complete file names as well as the names of built-in scenarios.
+/// Bash already offers files if no name matches.
 fn add_scenario_completions(script: String, shell: Shell) -> String {
     let names = builtin::names().join(" ");
     match shell {
@@ -65,8 +66,8 @@ fn add_scenario_completions(script: String, shell: Shell) -> String {
     }
 }
 
-/// Adds the possible values of arguments to clap's definition, for the completion scripts. The parser is built without them, because
-/// the commands explain an unknown name better than clap does.
+/// Adds the possible values of arguments to clap's definition, for the completion scripts.
+/// The parser is built without them, because the commands explain an unknown name better than clap does.
 fn with_possible_values(mut command: clap::Command, protocols: &Protocols) -> clap::Command {
     let workloads: Vec<&str> = protocols.one_for_each_workload().map(|protocol| protocol.workload).collect();
     let protocols: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();
@@ -82,7 +83,8 @@ fn with_possible_values(mut command: clap::Command, protocols: &Protocols) -> cl
     for (subcommand, arg_id, values) in choices {
         command = command.mut_subcommand(subcommand, |command| {
             let command = command.mut_arg(arg_id, |arg| arg.value_parser(PossibleValuesParser::new(values)));
-            // `mut_arg` moves an argument to the end, but the trailing `args` must stay last. A no-op `mut_arg` moves them back.
+            // `mut_arg` moves an argument to the end, but the trailing `args` must stay last.
+            // A no-op `mut_arg` moves them back.
             let has_trailing = command.get_positionals().any(|arg| arg.get_id() == "args");
             if has_trailing { command.mut_arg("args", |arg| arg) } else { command }
         });

@@ -25,7 +25,8 @@ pub(super) fn describe_same_runs(loaded: &LoadedScenario<'_>) -> String {
     }
 }
 
-/// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
+/// Traces the run three times, twice in this process and once in a new one.
+/// Returns a description of the first difference, if any.
 ///
 /// With `arguments`, `run` loads the same scenario.
 pub(super) fn find_nondeterminism(

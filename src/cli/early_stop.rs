@@ -19,8 +19,8 @@ pub(super) struct StopArgs {
     /// Stop at the first seed that fails. The result does not depend on --jobs.
     #[arg(long, help_heading = STOP)]
     pub(super) fail_fast: bool,
-    /// Run as many seeds as fit into this time, such as 10m. With --seeds, at most those are run. The report has the command that runs
-    /// the same seeds again.
+    /// Run as many seeds as fit into this time, such as 10m. With --seeds, at most those are run.
+    /// The report has the command that runs the same seeds again.
     #[arg(id = "for", long = "for", value_name = "DURATION", value_parser = parse_real_time, allow_hyphen_values = true, help_heading = STOP)]
     pub(super) duration: Option<Duration>,
 }
@@ -84,7 +84,8 @@ impl CoveredSeeds {
         (self.seeds != self.requested).then_some(&self.seeds)
     }
 
-    /// Returns the command that runs the same seeds without stopping early. `None` if this command has not stopped early.
+    /// Returns the command that runs the same seeds without stopping early.
+    /// `None` if this command has not stopped early.
     fn repeat_command(&self) -> Option<String> {
         self.stop.map(|_| command_for_seeds(self.subject, &self.seeds, &self.more_options))
     }

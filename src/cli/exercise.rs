@@ -139,7 +139,8 @@ fn in_real_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
     }))
 }
 
-/// Returns the path with which a program is started. A bare name means the file in this folder if there is one, and else a program on the PATH.
+/// Returns the path with which a program is started.
+/// A bare name means the file in this folder if there is one, and else a program on the PATH.
 fn find_program(name: &Path) -> PathBuf {
     let is_here = name.components().count() == 1 && name.is_file();
     if is_here { Path::new(".").join(name) } else { name.to_owned() }

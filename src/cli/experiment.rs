@@ -22,13 +22,15 @@ const FILE_NAMES: [&str; 4] = ["table.csv", "plot.svg", "page.html", "command.tx
 /// The option `--export-all`, which `sweep`, `merge` and `compare` share.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(super) struct ExportAll {
-    /// Write table.csv, plot.svg and page.html to DIR, and command.txt with the command that makes them again.
+    /// Write table.csv, plot.svg and page.html to DIR, and command.txt with the command that makes them
+    /// again.
     #[arg(long, value_name = "DIR", help_heading = super::OUTPUT)]
     pub(super) export_all: Option<PathBuf>,
 }
 
 impl ExportAll {
-    /// Returns an error if two outputs, including the files of `--export-all`, have the same path, or if one is a reserved file.
+    /// Returns an error if two outputs, including the files of `--export-all`, have the same path, or if one
+    /// is a reserved file.
     pub(super) fn check_conflicts(
         &self,
         reserved: &[ReservedFile<'_>],
@@ -40,8 +42,8 @@ impl ExportAll {
         check_conflicts(reserved, &outputs)
     }
 
-    /// Writes the files of `--export-all`, if it is given, and returns report lines about them. `render` returns `[table, plot, page]`.
-    /// `seeds` are those that were run, if the command has stopped early.
+    /// Writes the files of `--export-all`, if it is given, and returns report lines about them. `render`
+    /// returns `[table, plot, page]`. `seeds` are those that were run, if the command has stopped early.
     pub(super) fn write(
         &self,
         seeds: Option<&Range<u64>>,
@@ -62,8 +64,8 @@ impl ExportAll {
     }
 }
 
-/// Returns the command line that charts quote. It omits `--jobs` and output paths, so that they do not change a chart's bytes.
-/// `seeds` are those that were run, if the command has stopped early.
+/// Returns the command line that charts quote. It omits `--jobs` and output paths, so that they do not change
+/// a chart's bytes. `seeds` are those that were run, if the command has stopped early.
 pub(super) fn command_for_charts(seeds: Option<&Range<u64>>) -> String {
     let exports = ["--export-csv", "--export-json", "--export-markdown", EXPORT_ALL];
     portable_command_without(&[["--jobs", "--out", "--html", "--svg"], exports].concat(), seeds)
@@ -119,8 +121,9 @@ fn find_dashes(words: &[String]) -> usize {
     words.iter().position(|word| word == "--").unwrap_or(words.len())
 }
 
-/// Returns the words of this process's command line, quoted for a shell, without these options and their values.
-/// It never has `--junit`: a command that a report suggests must not replace the results of the whole test.
+/// Returns the words of this process's command line, quoted for a shell, without these options and their
+/// values. It never has `--junit`: a command that a report suggests must not replace the results of the whole
+/// test.
 pub(super) fn command_without(options: &[&str]) -> Vec<String> {
     let options = [options, &["--junit"]].concat();
     let mut args = std::env::args_os().map(|word| from_os(&word));
@@ -141,14 +144,15 @@ pub(super) fn command_without(options: &[&str]) -> Vec<String> {
     words
 }
 
-/// Returns this process's command line for a single seed. `other_options` are further options that it then must not have.
+/// Returns this process's command line for a single seed.
+/// `other_options` are further options that it then must not have.
 pub(super) fn command_for_seed(subject: Subject, other_options: &[&str], seed: u64) -> String {
     let words = command_without(&[&SEED_OPTIONS[..], &["--jobs"], other_options].concat());
     join_for_rerun(subject, words, ["--seed".to_owned(), seed.to_string()])
 }
 
-/// Adds an option to a command, and the date if it depends on the day. It removes `--verbose`, so that JSON reports and pages do not
-/// depend on that option.
+/// Adds an option to a command, and the date if it depends on the day.
+/// It removes `--verbose`, so that JSON reports and pages do not depend on that option.
 fn join_for_rerun(subject: Subject, mut words: Vec<String>, option: [String; 2]) -> String {
     let dashes_index = find_dashes(&words);
     let mut added = option.to_vec();

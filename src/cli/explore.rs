@@ -1,4 +1,5 @@
-//! `explore`: runs every combination of a few deviations once, the smallest first, to find how many it takes to break the protocol.
+//! `explore`: runs every combination of a few deviations once, the smallest first, to find how many it takes
+//! to break the protocol.
 //!
 //! A deviation is a single fault at a single point of the run, such as one lost message or one crash.
 
@@ -58,7 +59,8 @@ pub(super) struct Args {
     /// Maximum number of deviations, which are single faults, in one run.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(..=100))]
     deviations: u32,
-    /// Kinds of deviations: a message is lost, delayed or duplicated; a node crashes, crashes and loses its disk, or pauses.
+    /// Kinds of deviations: a message is lost, delayed or duplicated; a node crashes, crashes and loses its
+    /// disk, or pauses.
     #[arg(long, value_name = "KIND,KIND", value_delimiter = ',', default_value = KINDS)]
     kinds: Vec<Kind>,
     /// Only deviations from A on and before B, such as 0s..2s (default: the whole time before
@@ -71,16 +73,16 @@ pub(super) struct Args {
     /// How long a node is down or paused.
     #[arg(long, value_name = "LENGTH", default_value = "1s")]
     lasting: Span,
-    /// Keep the random faults and latencies of the network. Without this option, the only faults are the deviations, and all
-    /// messages take equally long.
+    /// Keep the random faults and latencies of the network.
+    /// Without this option, the only faults are the deviations, and all messages take equally long.
     #[arg(long)]
     as_drawn: bool,
-    /// Order of the runs with the same number of deviations: lineage (first the runs whose faults all hit something
-    /// that changed a node's data) or earliest (first the runs with the earliest faults).
+    /// Order of the runs with the same number of deviations: lineage (first the runs whose faults all hit
+    /// something that changed a node's data) or earliest (first the runs with the earliest faults).
     #[arg(long, value_name = "ORDER", default_value = "lineage", value_parser = parse_search_order)]
     first: SearchOrder,
-    /// Explore the scenario with each of these seeds (A..B excludes B), and count how many deviations break the
-    /// protocol.
+    /// Explore the scenario with each of these seeds (A..B excludes B), and count how many deviations break
+    /// the protocol.
     #[arg(long, value_name = "A..B", value_parser = load::parse_seeds, conflicts_with_all = ["seed", "out", "shard", "html"])]
     seeds: Option<Range<u64>>,
     #[command(flatten)]
@@ -94,7 +96,8 @@ pub(super) struct Args {
     /// Run only the I-th of N shards, counted from 1. `merge` combines their results.
     #[arg(long, value_name = "I/N", requires = "out")]
     shard: Option<Shard>,
-    /// Store the results in DIR. If the command is interrupted or reaches its budget, the same command continues from there.
+    /// Store the results in DIR.
+    /// If the command is interrupted or reaches its budget, the same command continues from there.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Print the result as JSON.
@@ -168,7 +171,8 @@ impl Args {
         self.jobs.unwrap_or_else(crate::base::thread_pool::core_count)
     }
 
-    /// Returns the scenario without deviations and, unless `--as-drawn` is given, without random network faults.
+    /// Returns the scenario without deviations and, unless `--as-drawn` is given, without random network
+    /// faults.
     fn base_scenario(&self, loaded: &LoadedScenario<'_>, scenario: &Scenario) -> Scenario {
         let protocol = loaded.protocol();
         match self.as_drawn {
@@ -253,7 +257,8 @@ impl TimeBudget {
         TimeBudget { started_at: now(), duration, interrupt: interrupt.clone(), is_expired }
     }
 
-    /// Returns whether the exploration may continue. If not, also sets `is_expired`, which stops the worker threads.
+    /// Returns whether the exploration may continue.
+    /// If not, also sets `is_expired`, which stops the worker threads.
     fn has_time_left(&self) -> bool {
         let is_expired = self.interrupt.is_set() || now() - self.started_at >= self.duration;
         self.is_expired.fetch_or(is_expired, Ordering::Relaxed);
@@ -263,7 +268,8 @@ impl TimeBudget {
 
 /// Executes the runs that `--out` does not hold yet, and returns the results of all runs.
 ///
-/// Proceeds by level: all runs with the same number of deviations. Each level is split into parts, which run in parallel.
+/// Proceeds by level: all runs with the same number of deviations.
+/// Each level is split into parts, which run in parallel.
 fn run_remaining(
     protocols: &Protocols,
     args: &Args,
@@ -298,8 +304,8 @@ fn run_remaining(
     for (deviations, point) in (0..).zip(&points) {
         let parts_before_level = parts_per_level * u64::from(deviations);
         let stored_in_level = stored_count.saturating_sub(parts_before_level).min(parts_per_level);
-        // A level is skipped if a lower one breaks the protocol or has no runs. The second rule does not hold for a shard, which may
-        // have no run with two deviations but some with three.
+        // A level is skipped if a lower one breaks the protocol or has no runs. The second rule does not hold
+        // for a shard, which may have no run with two deviations but some with three.
         let is_started = stored_in_level > 0 && results.0.contains_key(&deviations);
         let has_conclusion = if scope.shard.is_some() { results.has_answer() } else { results.is_finished() };
         let is_needed = is_started || (stored_in_level == 0 && !has_conclusion);

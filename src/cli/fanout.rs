@@ -38,8 +38,8 @@ pub(super) struct Args {
     /// Probability that a message is lost.
     #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = probability_format::parse_chance, allow_hyphen_values = true)]
     loss: Chance,
-    /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of scenario files. The fanout
-    /// is then found by random simulations.
+    /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of
+    /// scenario files. The fanout is then found by random simulations.
     #[arg(long, value_name = "SHAPE", value_parser = super::topology::parse, default_value = "total")]
     topology: Topology,
     /// Write a chart to FILE that shows the fanout for clusters of different sizes.
@@ -124,7 +124,8 @@ struct FormulaFanout {
     reason: Option<String>,
 }
 
-/// The smallest fanouts of a protocol for two goals: the rumour reaches a given node, and it reaches all nodes.
+/// The smallest fanouts of a protocol for two goals: the rumour reaches a given node, and it reaches all
+/// nodes.
 #[derive(Debug, Default, Serialize)]
 struct ExactFanouts {
     min_fanout_per_node: Option<u64>,
@@ -174,7 +175,8 @@ impl FanoutReport {
         };
         let header_row = |miss: &str| row("", ["K", miss, "with K - 1", "messages"].map(str::to_owned));
         let exact_row = |name, fanout, [miss, miss_below, messages]: [Option<f64>; 3]| {
-            // K - 1 misses the target, so its miss probability is above 0. Do not print it as 0, even if it was rounded to 0.
+            // K - 1 misses the target, so its miss probability is above 0.
+            // Do not print it as 0, even if it was rounded to 0.
             let miss_below = format_rounded(miss_below.map(|miss| miss.max(f64::MIN_POSITIVE)));
             row(name, [count_or_dash(fanout), format_rounded(miss), miss_below, format_messages(messages)])
         };
@@ -263,7 +265,8 @@ impl ExactFanouts {
         Ok(fanouts)
     }
 
-    /// Records the result for one criterion. `method` and `error_bound` describe the less exact of the recorded results.
+    /// Records the result for one criterion.
+    /// `method` and `error_bound` describe the less exact of the recorded results.
     fn record(&mut self, criterion: Criterion, result: &MinFanout) {
         let (fanout, answer, messages) = (Some(result.fanout), &result.at, Some(result.at.expected_messages));
         let failure_below = result.below.as_ref().map(|answer| criterion.failure(answer));

@@ -1,7 +1,8 @@
-//! The requests `calc_fanout` and `simulate_gossip`, which a broadcast node under `serve` answers in addition to its workload.
+//! The requests `calc_fanout` and `simulate_gossip`, which a broadcast node under `serve` answers in addition
+//! to its workload.
 //!
-//! Both concern a hypothetical cluster that the request describes. A node has only one thread, so requests are limited to about a second of
-//! work.
+//! Both concern a hypothetical cluster that the request describes.
+//! A node has only one thread, so requests are limited to about a second of work.
 
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -20,7 +21,8 @@ const MAX_REQUEST_NODES: u64 = 1_000_000;
 const MAX_REQUEST_ROUNDS: u64 = 1_000_000;
 /// Maximum number of pushes in all trials of a request together.
 const MAX_REQUEST_PUSHES: u128 = 20_000_000;
-/// Maximum number of multiplications for one exact answer. At this limit, a request takes a few tenths of a second.
+/// Maximum number of multiplications for one exact answer.
+/// At this limit, a request takes a few tenths of a second.
 const MAX_REQUEST_WORK: u64 = 100_000_000;
 
 /// Request type: computes the smallest fanout for a target probability.
@@ -68,7 +70,8 @@ pub(super) struct ExactResults {
     push_once: ModeResults,
 }
 
-/// Exact results of one protocol: how it performs with the response's `min_fanout`, and its own smallest fanouts for the target.
+/// Exact results of one protocol: how it performs with the response's `min_fanout`, and its own smallest
+/// fanouts for the target.
 #[derive(Debug, Default, Serialize)]
 struct ModeResults {
     per_node_miss: Option<f64>,
@@ -93,7 +96,8 @@ impl ExtraRequestHandler for FanoutRequests {
     }
 }
 
-/// Answers `calc_fanout`: the smallest fanout by the requested method, and the exact results for push and push-once.
+/// Answers `calc_fanout`: the smallest fanout by the requested method, and the exact results for push and
+/// push-once.
 fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
     let nodes = fields.required_u64("nodes", MAX_REQUEST_NODES)?;
     let target = fields.parse_target("target_prob")?;

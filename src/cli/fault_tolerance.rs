@@ -14,7 +14,8 @@ pub(super) fn format_faults(faults: &[FaultClass]) -> String {
     if words.is_empty() { "nothing".to_owned() } else { words.join(", ") }
 }
 
-/// Prints a note to stderr if the nemesis injects faults that the protocol need not survive, or combines wipes with other faults.
+/// Prints a note to stderr if the nemesis injects faults that the protocol need not survive, or combines
+/// wipes with other faults.
 pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &[NemesisKind]) {
     let kinds: Vec<FaultClass> = nemesis.iter().filter_map(|kind| KindRow::of(*kind).class).collect();
     let has_mixed_wipes = kinds.len() > 1 && kinds.contains(&FaultClass::Wipe);
@@ -25,7 +26,8 @@ pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &
     }
 }
 
-/// Note for tests that combine wipes with other faults, which can destroy the last copy of a value before it is replicated again.
+/// Note for tests that combine wipes with other faults, which can destroy the last copy of a value before it
+/// is replicated again.
 const NOTE_WIPES_WITH_OTHER_FAULTS: &str = "protocols only have to survive one kind of fault at a time; together with other faults, wipes can \
     destroy all copies of a value, and the report then lists these values";
 

@@ -1,4 +1,5 @@
-//! `guard`: a hidden command. `test --bin` runs each node under it, so that no process of a node outlives the test.
+//! `guard`: a hidden command.
+//! `test --bin` runs each node under it, so that no process of a node outlives the test.
 
 use std::ffi::OsString;
 use std::io::Write;
@@ -13,14 +14,15 @@ pub(super) struct Args {
     /// Do not supervise: stop this process with SIGSTOP, and replace it by the node after SIGCONT.
     #[arg(long)]
     held: bool,
-    /// With --held: copy the command line, environment and folder of this running process. This skips the search for a
-    /// script's interpreter.
+    /// With --held: copy the command line, environment and folder of this running process.
+    /// This skips the search for a script's interpreter.
     #[arg(long, value_name = "PROCESS", requires = "held")]
     like: Option<u32>,
     /// With --held: stop at socket calls, so that the test can simulate them.
     #[arg(long, requires = "held")]
     sockets: bool,
-    /// With --held: stop at calls that concern files, so that the test can simulate a disk, and start the node in this folder of it.
+    /// With --held: stop at calls that concern files, so that the test can simulate a disk, and start the
+    /// node in this folder of it.
     #[arg(long, value_name = "FOLDER", requires = "held")]
     disk: Option<OsString>,
     /// With --disk: let the kernel refuse writes outside these folders, if it can.
@@ -36,8 +38,8 @@ pub(super) struct Args {
     node: Vec<OsString>,
 }
 
-/// Parses the arguments of this process if they are a valid call of `guard`. Every start of a node makes one, and building the options
-/// of all commands would slow it.
+/// Parses the arguments of this process if they are a valid call of `guard`.
+/// Every start of a node makes one, and building the options of all commands would slow it.
 pub(super) fn parse_alone(words: &[OsString]) -> Option<Args> {
     words.get(1).filter(|command| *command == "guard")?;
     clap::Parser::try_parse_from(&words[1..]).ok()

@@ -1,4 +1,5 @@
-//! The pages of `--help` and `-h`: the commands grouped by task, and the short form of each command's options.
+//! The pages of `--help` and `-h`: the commands grouped by task, and the short form of each command's
+//! options.
 
 use std::ffi::OsString;
 use std::fmt::Write as _;

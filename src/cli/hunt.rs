@@ -1,4 +1,5 @@
-//! `hunt`: chooses the faults, times and load of a test itself, runs seeds for a while, and shrinks each different failure.
+//! `hunt`: chooses the faults, times and load of a test itself, runs seeds for a while, and shrinks each
+//! different failure.
 
 use std::io::Write;
 use std::ops::Range;
@@ -46,13 +47,15 @@ use crate::test_mode::extend_in_tests;
 /// Real time of a hunt that has no seeds.
 const DEFAULT_DURATION: Duration = Duration::from_secs(300);
 
-/// The shortest `--for` that may end a hunt before its first run. No program is that quick, so less means one run.
+/// The shortest `--for` that may end a hunt before its first run.
+/// No program is that quick, so less means one run.
 const MIN_HELD_DURATION: Duration = Duration::from_secs(1);
 
 /// Height of the diagram of the first failure, in lines.
 const DIAGRAM_LINES: usize = 22;
 
-/// About how many times as long as for its first result a hunt needs until every kind of fault has had its turn.
+/// About how many times as long as for its first result a hunt needs until every kind of fault has had its
+/// turn.
 const FIRST_RESULTS_PER_HUNT: u64 = 5;
 
 /// The end of the error after a signal.
@@ -69,7 +72,8 @@ Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_args(describe_option))]
 pub(super) struct Args {
-    /// A scenario file to start from. The hunt keeps its nodes, network and load, and chooses what it leaves open.
+    /// A scenario file to start from.
+    /// The hunt keeps its nodes, network and load, and chooses what it leaves open.
     #[arg(id = "scenario", value_name = "SCENARIO", conflicts_with = "workload")]
     file: Option<String>,
     #[command(flatten)]
@@ -329,14 +333,16 @@ fn log_failures(protocols: &Protocols, result: &HuntResult, logs: &LogSettings) 
     }
 }
 
-/// Says how long a hunt at this pace needs to try every step, if one that has taken `elapsed` passes without that.
+/// Says how long a hunt at this pace needs to try every step, if one that has taken `elapsed` passes without
+/// that.
 fn estimate_time_for_steps(result: &HuntResult, elapsed: Duration) -> Option<String> {
     let factor = result.count_runs_for_steps()? as f64 / result.tally.runs.max(1) as f64;
     let minutes = (elapsed.as_secs_f64() * factor / 60.0).ceil();
     Some(format!("at this pace, they need about --for {minutes}m, which shards can share"))
 }
 
-/// Returns whether a `--set` needs the nemesis that the hunt adds. All others change a scenario file when it is read.
+/// Returns whether a `--set` needs the nemesis that the hunt adds.
+/// All others change a scenario file when it is read.
 fn is_change_of_nemesis(change: &str) -> bool {
     change.starts_with("nemesis")
 }

@@ -20,7 +20,8 @@ use crate::workload::txn::config::Config as TxnConfig;
 /// The files in which Jepsen and Maelstrom save the history of a test, the best first.
 const STORED_HISTORIES: [&str; 3] = ["history.edn", "history.txt", "jepsen.log"];
 
-/// Minimum size of a plain file whose operations are counted before it is parsed, in bytes. A smaller one cannot have too many.
+/// Minimum size of a plain file whose operations are counted before it is parsed, in bytes.
+/// A smaller one cannot have too many.
 const MIN_COUNTED_BYTES: usize = 50_000_000;
 
 const AFTER_HELP: &str = r#"Examples:
@@ -52,17 +53,19 @@ pub(super) struct Args {
         lin-kv, txn-list-append, txn-rw-register, g-set, broadcast, g-counter, pn-counter, unique-ids or echo. Jepsen's names work, too: \
         register, cas-register, mutex, list-append, rw-register, set, set-full and counter.")]
     workload: Option<WorkloadKind>,
-    /// The models that transactions must satisfy. Separate them by commas; the default is strict-serializable.
+    /// The models that transactions must satisfy.
+    /// Separate them by commas; the default is strict-serializable.
     #[arg(long, value_name = "MODELS", value_delimiter = ',')]
     consistency_models: Vec<String>,
     /// The value of each register at the start, as JSON. The default is null.
     #[arg(long, value_name = "VALUE", value_parser = |json: &str| Value::parse(&normalize_numbers(json)), allow_negative_numbers = true)]
     initial: Option<Value>,
-    /// Say what the file's names of operations, keys and outcomes mean, such as put-item=add,worker=client. KEY= ignores a key.
+    /// Say what the file's names of operations, keys and outcomes mean, such as put-item=add,worker=client.
+    /// KEY= ignores a key.
     #[arg(long, value_name = "YOURS=OURS", value_delimiter = ',')]
     rename: Vec<Rename>,
-    /// Fail what Jepsen accepts, and is otherwise a warning: a transaction that reads a value that nothing writes, or a process whose
-    /// last read of a set lacks a value.
+    /// Fail what Jepsen accepts, and is otherwise a warning: a transaction that reads a value that nothing
+    /// writes, or a process whose last read of a set lacks a value.
     #[arg(long)]
     strict: bool,
     /// Print the result as JSON.

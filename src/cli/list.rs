@@ -144,7 +144,8 @@ fn list_scenarios() -> Section {
     Section { name: "scenarios", usage: format!("{} run NAME", program_path()), items }
 }
 
-/// Shortens a description to `width` characters: after a sentence if one fits, else after a clause, else anywhere.
+/// Shortens a description to `width` characters: after a sentence if one fits, else after a clause, else
+/// anywhere.
 fn shorten(about: &str, width: usize) -> String {
     let fitting = truncate_chars(about, width);
     if fitting == about {

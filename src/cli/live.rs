@@ -1,6 +1,8 @@
-//! `view --live`: serves the page of a scenario on 127.0.0.1, and runs the scenario again for each change on that page.
+//! `view --live`: serves the page of a scenario on 127.0.0.1, and runs the scenario again for each change on
+//! that page.
 //!
-//! A request can move the sliders and replace the faults. It cannot name a program, a file or an address, and the server writes no files.
+//! A request can move the sliders and replace the faults.
+//! It cannot name a program, a file or an address, and the server writes no files.
 
 use std::io::Write;
 use std::sync::Arc;

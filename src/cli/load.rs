@@ -1,5 +1,5 @@
-//! Loads a scenario from a file or by its built-in name, and applies `--seed` and `--set`. Also parses the values of options that
-//! several commands share.
+//! Loads a scenario from a file or by its built-in name, and applies `--seed` and `--set`.
+//! Also parses the values of options that several commands share.
 
 use std::ops::Range;
 use std::path::Path;
@@ -86,7 +86,8 @@ fn parse_seed(text: &str) -> Result<u64, String> {
         .map_err(|error| format!("no seed can be drawn: {error}; write a number"))
 }
 
-/// Prints the seed that `--seed random` has drawn. It comes before any run, so it is known even if the command is killed.
+/// Prints the seed that `--seed random` has drawn.
+/// It comes before any run, so it is known even if the command is killed.
 pub(super) fn note_random_seed(matches: &clap::ArgMatches) {
     if let Some((_, matches)) = matches.subcommand()
         && let Ok(Some(mut values)) = matches.try_get_raw("seed")
@@ -163,7 +164,8 @@ pub(super) struct LoadedScenario<'a> {
     pub(super) saved_system: Option<SystemChoices>,
     /// The arguments that load the same scenario again: the path, `--seed N`, and any `--set` and `--bytes`.
     pub(super) arguments: Vec<String>,
-    /// Says which column of the graph was taken for the latencies, if that is a guess. A failure may follow from it.
+    /// Says which column of the graph was taken for the latencies, if that is a guess.
+    /// A failure may follow from it.
     pub(super) latency_guess: Option<String>,
 }
 
@@ -186,7 +188,8 @@ impl LoadedScenario<'_> {
         self.run_command(&shell_words(&self.arguments))
     }
 
-    /// Returns the shell command that applies `command`, such as "view", to the same run. It has `--seed` only if that may be needed.
+    /// Returns the shell command that applies `command`, such as "view", to the same run.
+    /// It has `--seed` only if that may be needed.
     pub(super) fn command(&self, command: &str, options: &[&str]) -> String {
         let arguments = match self.overridden {
             Overridden::No => &self.arguments[..1],
@@ -199,19 +202,22 @@ impl LoadedScenario<'_> {
             .to_owned()
     }
 
-    /// Returns the command `run` with these quoted arguments. It also works for commands without `--bin`, such as `merge`, which take the program from the scenario.
+    /// Returns the command `run` with these quoted arguments.
+    /// It also works for commands without `--bin`, such as `merge`, which take the program from the scenario.
     pub(super) fn run_command(&self, args: &str) -> String {
         format_run_command(args, &tested_program::program_arguments(self))
     }
 }
 
-/// Returns the figures for a table over many runs: those in `requested`, or the default figures if `requested` is empty.
+/// Returns the figures for a table over many runs: those in `requested`, or the default figures if
+/// `requested` is empty.
 pub(super) fn columns(requested: &[String], loaded: &LoadedScenario<'_>) -> Result<Vec<Column>, Failure> {
     let columns = columns::columns(requested, &loaded.scenario, loaded.registry_entry.figures);
     columns.map_err(|text| Failure::usage(format!("--figures: {text}")))
 }
 
-/// Like [`columns()`], for runs stored in these folders. Omits default figures that some folder lacks, as those of older versions may.
+/// Like [`columns()`], for runs stored in these folders.
+/// Omits default figures that some folder lacks, as those of older versions may.
 pub(super) fn stored_columns(
     requested: &[String],
     loaded: &LoadedScenario<'_>,
@@ -226,7 +232,8 @@ pub(super) fn stored_columns(
     }
 }
 
-/// Like [`stored_columns`], but appends the byte counts to the default columns if the scenario measures bytes.
+/// Like [`stored_columns`], but appends the byte counts to the default columns if the scenario measures
+/// bytes.
 pub(super) fn table_columns(
     requested: &[String],
     loaded: &LoadedScenario<'_>,
@@ -243,7 +250,8 @@ pub(super) fn table_columns(
     Ok(table)
 }
 
-/// Makes clap accept scenario paths and program arguments that are not UTF-8. [`from_os`] encodes them, and [`to_path`] decodes them.
+/// Makes clap accept scenario paths and program arguments that are not UTF-8.
+/// [`from_os`] encodes them, and [`to_path`] decodes them.
 pub(super) fn allow_non_utf8_arguments(command: clap::Command) -> clap::Command {
     let parser = || OsStringValueParser::new().map(|text| from_os(&text));
     let set_parser = |arg: clap::Arg| match arg.get_id().as_str() {
@@ -253,7 +261,8 @@ pub(super) fn allow_non_utf8_arguments(command: clap::Command) -> clap::Command 
     command.mut_subcommands(|command| command.mut_args(set_parser))
 }
 
-/// Reads and validates a scenario, with `overrides` applied. `name` is a file path or the name of a built-in scenario.
+/// Reads and validates a scenario, with `overrides` applied.
+/// `name` is a file path or the name of a built-in scenario.
 pub(super) fn load<'a>(
     protocols: &'a Protocols,
     name: &str,
@@ -416,7 +425,8 @@ fn choose_start_date(document: &Document, date: StartDate) -> Option<String> {
     }
 }
 
-/// Returns the settings of the protocol that are null in the document but are on in the scenario, each with its value.
+/// Returns the settings of the protocol that are null in the document but are on in the scenario, each with
+/// its value.
 fn nulls_with_defaults(document: &Document, scenario: &Scenario) -> Vec<(String, serde_json::Value)> {
     let path = format!("protocol.{}", scenario.protocol.name);
     let Some(Ok(written)) = document.get::<serde_json::Value>(&path) else { return Vec::new() };
@@ -445,7 +455,8 @@ pub(super) fn apply_assignment(document: &mut Document, assignment: &str) -> Res
     document.set(&format!("protocol={json}")).map_err(Failure::bad_scenario)
 }
 
-/// Gives a scenario without `protocol` the first protocol of its workload, for an external program to replace.
+/// Gives a scenario without `protocol` the first protocol of its workload, for an external program to
+/// replace.
 fn fill_in_protocol(
     protocols: &Protocols,
     document: &mut Document,
@@ -474,8 +485,8 @@ fn fill_in_protocol(
     document.set(&format!("protocol={protocol}")).map_err(Failure::bad_scenario)
 }
 
-/// Suggests the full path for a bare key, as in `--set period=1s`. Tries the protocol, the workload and the network, and picks the first
-/// path that makes the scenario valid.
+/// Suggests the full path for a bare key, as in `--set period=1s`.
+/// Tries the protocol, the workload and the network, and picks the first path that makes the scenario valid.
 fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str) -> Option<String> {
     let (key, value) = assignment.split_once('=')?;
     let root = document.root();
@@ -494,7 +505,8 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
     Some(format!("--set {}: unknown key `{key}`; did you mean `{path}`?", truncate_chars(assignment, 60)))
 }
 
-/// Explains an error in an option such as `--key-count`, if that option is for a setting that only other workloads have.
+/// Explains an error in an option such as `--key-count`, if that option is for a setting that only other
+/// workloads have.
 fn explain_foreign_option(protocols: &Protocols, workload: &str, error: &ScenarioError) -> Option<String> {
     let key = error.path.strip_prefix(&format!("workload.{workload}."))?;
     let option = Some(&error.place).filter(|place| **place == format!("--{}", key.replace('_', "-")))?;
@@ -508,7 +520,8 @@ fn explain_foreign_option(protocols: &Protocols, workload: &str, error: &Scenari
     })
 }
 
-/// Returns the error for an unknown protocol. If no known name is similar, it explains how to run a node from the user's own crate.
+/// Returns the error for an unknown protocol.
+/// If no known name is similar, it explains how to run a node from the user's own crate.
 pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioError {
     let names: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();
     let mut error = ScenarioError::unknown_name("protocol", name, &names);
@@ -531,7 +544,8 @@ pub(super) fn unknown_workload(protocols: &Protocols, name: &str) -> ScenarioErr
     ScenarioError::unknown_name("workload", name, &names)
 }
 
-/// Rejects `--set protocol.NAME...` or `--set workload.NAME...` if NAME is not the scenario's protocol or workload.
+/// Rejects `--set protocol.NAME...` or `--set workload.NAME...` if NAME is not the scenario's protocol or
+/// workload.
 fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Result<(), Failure> {
     let path = assignment.split('=').next().unwrap_or_default();
     let mut keys = path.split('.');
@@ -555,14 +569,16 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
     Err(Failure::bad_scenario(error.with_position(format!("--set {assignment}"))))
 }
 
-/// Returns the text of the built-in scenario of this name. Returns `None` if a file has the same name, because the file takes priority.
+/// Returns the text of the built-in scenario of this name.
+/// Returns `None` if a file has the same name, because the file takes priority.
 pub(super) fn find_builtin_text(name: &str) -> Option<&'static str> {
     let path = to_path(name);
     let builtin = builtin::ALL.iter().find(|builtin| builtin.name == name);
     builtin.filter(|_| !path.exists() || path.is_dir()).map(|builtin| builtin.text)
 }
 
-/// Returns the text of a scenario file or a built-in scenario. For an unknown name, the error suggests a similar one.
+/// Returns the text of a scenario file or a built-in scenario.
+/// For an unknown name, the error suggests a similar one.
 pub(super) fn read_scenario(name: &str) -> Result<String, Failure> {
     let path = &*to_path(name);
     if let Some(text) = find_builtin_text(name) {

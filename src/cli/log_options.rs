@@ -1,4 +1,5 @@
-//! The options `--log-stderr`, `--logs`, `--log-net-send` and `--log-net-recv` of all commands that run nodes.
+//! The options `--log-stderr`, `--logs`, `--log-net-send` and `--log-net-recv` of all commands that run
+//! nodes.
 
 use std::borrow::Cow;
 use std::path::PathBuf;
@@ -14,7 +15,8 @@ const LOGS: &str = "Logs of the nodes";
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(super) struct LogArgs {
-    /// Print what the nodes log, with the time and the node: the stderr of programs, and the notes of Rust nodes.
+    /// Print what the nodes log, with the time and the node: the stderr of programs, and the notes of Rust
+    /// nodes.
     #[arg(long, help_heading = LOGS)]
     log_stderr: bool,
     /// Print each message that a node sends.
@@ -23,14 +25,15 @@ pub(super) struct LogArgs {
     /// Print each message that a node receives.
     #[arg(long, help_heading = LOGS)]
     log_net_recv: bool,
-    /// Write what the nodes log into this folder: n0.log and so on, and timeline.txt with all lines and their times. With several seeds,
-    /// each run has its own subfolder.
+    /// Write what the nodes log into this folder: n0.log and so on, and timeline.txt with all lines and their
+    /// times. With several seeds, each run has its own subfolder.
     #[arg(long, value_name = "DIR", help_heading = LOGS)]
     logs: Option<PathBuf>,
 }
 
 impl LogArgs {
-    /// Returns what the options ask for. Creates the folder, so that an unusable one is reported before any run.
+    /// Returns what the options ask for.
+    /// Creates the folder, so that an unusable one is reported before any run.
     pub(super) fn to_settings(&self) -> Result<LogSettings, Failure> {
         if let Some(folder) = &self.logs {
             let context = format!("--logs {}: the folder cannot be created", folder.display());

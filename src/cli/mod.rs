@@ -1,7 +1,9 @@
-//! The command line, with one file per subcommand. [`main`] takes the protocols as an argument, so your own node gets every command.
+//! The command line, with one file per subcommand.
+//! [`main`] takes the protocols as an argument, so your own node gets every command.
 //!
-//! Results go to stdout; errors, notes and progress go to stderr. Exit codes: 0 as expected, 1 a property failed, 2 unknown
-//! verdict, 3 not deterministic, 64 usage, 65 bad scenario, 70 internal, 74 I/O, 130 interrupted.
+//! Results go to stdout; errors, notes and progress go to stderr. Exit codes: 0 as expected, 1 a property
+//! failed, 2 unknown verdict, 3 not deterministic, 64 usage, 65 bad scenario, 70 internal, 74 I/O, 130
+//! interrupted.
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
@@ -134,13 +136,13 @@ enum Command {
     View(view::Args),
     /// Find the moment at which a failure became inevitable.
     ///
-    /// It repeats the run many times. Each time, all random draws after some instant are replaced by new ones. The later that
-    /// instant, the more of these runs still fail for the same reason.
+    /// It repeats the run many times. Each time, all random draws after some instant are replaced by new
+    /// ones. The later that instant, the more of these runs still fail for the same reason.
     Why(why::Args),
     /// Search for failures, choosing faults and load automatically.
     ///
-    /// It measures how fast the system recovers, runs many seeds with faults that react to what the nodes do, and shrinks each different
-    /// failure.
+    /// It measures how fast the system recovers, runs many seeds with faults that react to what the nodes do,
+    /// and shrinks each different failure.
     Hunt(Box<hunt::Args>),
     /// Test a program with the faults and load that you choose.
     Test(Box<test::Args>),
@@ -151,8 +153,8 @@ enum Command {
     Regress(Box<regress::Args>),
     /// Run a scenario with many seeds and settings, and choose a setting.
     ///
-    /// A run fails if its verdict is not pass, or if it misses a bound of `expect`. In a scenario that expects a failure, the
-    /// bounds describe that failure, so they are ignored.
+    /// A run fails if its verdict is not pass, or if it misses a bound of `expect`.
+    /// In a scenario that expects a failure, the bounds describe that failure, so they are ignored.
     Sweep(Box<sweep::Args>),
     /// Try every single fault, then every combination of two, and so on.
     Explore(Box<explore::Args>),
@@ -180,7 +182,8 @@ enum Command {
     Spread(spread::Args),
     /// Check a solution of the exercises on gossip fanout.
     ///
-    /// The node must forward each new value once, to K random peers. Unlike `test`, this does not require that all values arrive.
+    /// The node must forward each new value once, to K random peers.
+    /// Unlike `test`, this does not require that all values arrive.
     #[cfg(unix)]
     Exercise(exercise::Args),
     /// Run a single node on stdin and stdout, for Maelstrom.
@@ -310,7 +313,8 @@ fn end_command(result: CliResult, out: &mut dyn Write) -> u8 {
 const COMMANDS_WITH_BIN: [&str; 9] =
     ["run", "hunt", "regress", "replay", "view", "why", "sweep", "shrink", "explore"];
 
-/// Rewrites `run -- FILE` to `run FILE`. With `--bin` nothing changes, because the arguments after `--` belong to that program.
+/// Rewrites `run -- FILE` to `run FILE`.
+/// With `--bin` nothing changes, because the arguments after `--` belong to that program.
 fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
     let Some(dashes_index) = args.iter().position(|arg| arg == "--") else { return args };
     let (before, after) = args.split_at(dashes_index);
@@ -326,7 +330,8 @@ fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
     args
 }
 
-/// Prints clap's message. Returns the exit code: 0 for `--help` and `--version`, and 64 (instead of clap's 2) for a usage error.
+/// Prints clap's message.
+/// Returns the exit code: 0 for `--help` and `--version`, and 64 (instead of clap's 2) for a usage error.
 fn print_clap_error(error: &clap::Error) -> u8 {
     match ignore_closed_pipe(error.print().and_then(|()| io::stdout().flush())) {
         _ if error.use_stderr() => Exit::Usage as u8,
@@ -338,7 +343,8 @@ fn print_clap_error(error: &clap::Error) -> u8 {
     }
 }
 
-/// Returns how to print to stdout. The width is that of `COLUMNS`, or else of the terminal, or else [`DEFAULT_WIDTH`].
+/// Returns how to print to stdout.
+/// The width is that of `COLUMNS`, or else of the terminal, or else [`DEFAULT_WIDTH`].
 fn detect_terminal(colour: Colour, detail: Detail) -> Terminal {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let columns = std::env::var("COLUMNS").ok().and_then(|columns| columns.parse::<u16>().ok());
@@ -362,14 +368,16 @@ fn choose_colour_mode(colour: Colour) -> ColourMode {
     }
 }
 
-/// Returns whether a stream is a terminal that supports escape sequences. Emacs and many build logs opt out with `TERM=dumb`.
+/// Returns whether a stream is a terminal that supports escape sequences.
+/// Emacs and many build logs opt out with `TERM=dumb`.
 fn supports_ansi(stream: &impl IsTerminal) -> bool {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let is_dumb = std::env::var("TERM").is_ok_and(|terminal| terminal == "dumb");
     stream.is_terminal() && !is_dumb
 }
 
-/// Writes to stdout. Bidirectional control characters are escaped. A closed pipe does not change the exit code.
+/// Writes to stdout. Bidirectional control characters are escaped.
+/// A closed pipe does not change the exit code.
 fn print(out: &mut dyn Write, text: &str) -> Result<(), Failure> {
     let result = out.write_all(escape_commands(&escape_invisible(text)).as_bytes());
     ignore_closed_pipe(result).map_err(|error| Failure::stdout(&error))

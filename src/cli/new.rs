@@ -1,4 +1,5 @@
-//! `new`: creates a system file or a scenario to start from, a Rust crate with a node, or the examples of the manual. It never overwrites a file.
+//! `new`: creates a system file or a scenario to start from, a Rust crate with a node, or the examples of the
+//! manual. It never overwrites a file.
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
@@ -34,20 +35,23 @@ pub(super) struct Args {
     /// new folder. It can be a path.
     #[arg(value_name = "NAME", required_unless_present = "system")]
     name: Option<String>,
-    /// Write a system file instead of a scenario: rumormill.toml, with a small server that passes. Without NAME, into this folder.
+    /// Write a system file instead of a scenario: rumormill.toml, with a small server that passes.
+    /// Without NAME, into this folder.
     #[arg(long, conflicts_with_all = ["examples", "own_crate", "example", "regions", "nodes"])]
     system: bool,
-    /// Write the examples of the manual instead of a scenario: a folder NAME with nodes in Python and other languages, and scenarios.
+    /// Write the examples of the manual instead of a scenario: a folder NAME with nodes in Python and other
+    /// languages, and scenarios.
     #[arg(long, conflicts_with_all = ["own_crate", "example", "regions"])]
     examples: bool,
-    /// Create a Rust crate instead of a scenario: a folder NAME with a node of your own, a scenario for it, and tests. A node is a
-    /// state machine without I/O, and the tests run clusters of them.
+    /// Create a Rust crate instead of a scenario: a folder NAME with a node of your own, a scenario for it,
+    /// and tests. A node is a state machine without I/O, and the tests run clusters of them.
     #[arg(long = "crate")]
     own_crate: bool,
     /// The node that the crate starts with. The default is gossip.
     #[arg(long, value_name = "NODE", requires = "own_crate", conflicts_with = "regions")]
     example: Option<Example>,
-    /// Divide the cluster into this many regions, such as data centres. The file then has the time that a message takes between them.
+    /// Divide the cluster into this many regions, such as data centres.
+    /// The file then has the time that a message takes between them.
     #[arg(long, value_name = "N", conflicts_with = "own_crate", value_parser = clap::value_parser!(u32).range(2..=20))]
     regions: Option<u32>,
     /// Number of nodes in the whole cluster. The default is 25, or 60 for each region.

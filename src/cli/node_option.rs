@@ -1,4 +1,5 @@
-//! The value of `--node` in `replay` and `view`: an id such as n3, or a name that the scenario or the system file gives to a node.
+//! The value of `--node` in `replay` and `view`: an id such as n3, or a name that the scenario or the system
+//! file gives to a node.
 
 use super::Failure;
 use crate::base::id::NodeId;
@@ -7,7 +8,8 @@ use crate::scenario::Scenario;
 /// Maximum number of names that an error lists.
 const MAX_LISTED_NAMES: usize = 12;
 
-/// Returns the member of a scenario's cluster that `text` stands for. An id wins over a name that looks like one.
+/// Returns the member of a scenario's cluster that `text` stands for.
+/// An id wins over a name that looks like one.
 pub(super) fn find_in_scenario(text: &str, scenario: &Scenario) -> Result<NodeId, Failure> {
     let by_name = || scenario.names.iter().position(|name| name == text).map(|index| NodeId(index as u32));
     if let Some(node) = text.parse().ok().or_else(by_name)

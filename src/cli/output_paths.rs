@@ -1,4 +1,5 @@
-//! Checks before a command runs that it does not overwrite its input, and that no two options write the same file.
+//! Checks before a command runs that it does not overwrite its input, and that no two options write the same
+//! file.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -15,7 +16,8 @@ pub(super) fn stored_files<'a>(description: &'a str, folders: &[&Path]) -> Vec<R
     folders.iter().flat_map(|folder| FILES.map(|name| (description, folder.join(name)))).collect()
 }
 
-/// Returns an error if an output would overwrite a `reserved` file or another output. An output is a pair such as `("--trace", path)`.
+/// Returns an error if an output would overwrite a `reserved` file or another output.
+/// An output is a pair such as `("--trace", path)`.
 pub(super) fn check_conflicts(
     reserved: &[ReservedFile<'_>],
     outputs: &[(&str, Option<&Path>)],

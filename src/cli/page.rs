@@ -57,16 +57,19 @@ pub(super) struct Annotations<'a> {
     pub(super) note: &'a str,
     /// HTML that the command adds to the drawings.
     pub(super) extra_html: &'a str,
-    /// The result of `why`: for each time, the probability that the run still fails if it continues from there with another seed.
+    /// The result of `why`: for each time, the probability that the run still fails if it continues from
+    /// there with another seed.
     pub(super) failure_curve: &'a [(Time, f64)],
     /// The time that is selected when the page opens.
     pub(super) cursor: Option<Time>,
-    /// The age from which a value counts as old, if the run is compared with another one. Otherwise it depends on the run.
+    /// The age from which a value counts as old, if the run is compared with another one.
+    /// Otherwise it depends on the run.
     pub(super) grace: Option<Span>,
 }
 
 impl<'a> RunPage<'a> {
-    /// Creates the page of a judged run. If a problem concerns a value, such as a lost one, the page opens with that value selected.
+    /// Creates the page of a judged run.
+    /// If a problem concerns a value, such as a lost one, the page opens with that value selected.
     pub(super) fn new(
         scenario: &'a Scenario,
         recording: &'a Recording,
@@ -117,7 +120,8 @@ impl<'a> RunPage<'a> {
     }
 }
 
-/// If `--html` is given, repeats a run to record it, and writes its page. `replay` is the command that repeats the run.
+/// If `--html` is given, repeats a run to record it, and writes its page.
+/// `replay` is the command that repeats the run.
 pub(super) fn rerun_for_page(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -143,7 +147,8 @@ pub(super) fn format_verdict(report: &ReportSummary) -> String {
     format!("{}{}", report.displayed_verdict().to_string().to_uppercase(), report.expected)
 }
 
-/// Writes a page or a drawing. `option` is the flag that gave the path, such as "--html"; the error message names it.
+/// Writes a page or a drawing.
+/// `option` is the flag that gave the path, such as "--html"; the error message names it.
 pub(super) fn write_picture_file(path: &Path, option: &str, text: &str) -> Result<(), Failure> {
     let context = format!("{}: cannot write the picture; choose another {option} FILE", path.display());
     atomic_file::write(path, text.as_bytes()).map_err(|error| Failure::io(&context, &error))

@@ -51,7 +51,8 @@ pub(super) fn format_method(method: &str, bound: f64) -> String {
     }
 }
 
-/// Formats a probability from `answer`. Zero is printed as "0" only if the answer has no rounding error, and otherwise as "<1e-22".
+/// Formats a probability from `answer`.
+/// Zero is printed as "0" only if the answer has no rounding error, and otherwise as "<1e-22".
 pub(super) fn format_probability(probability: f64, answer: &Answer) -> String {
     match (probability, answer.method) {
         (0.0, Method::Exact { error_bound: 0.0 }) => "0".to_owned(),

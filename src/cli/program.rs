@@ -1,6 +1,8 @@
-//! The options that put programs of the user in place of the protocol: `--system`, `--bin`, `--server`, `--client` and those for their machines.
+//! The options that put programs of the user in place of the protocol: `--system`, `--bin`, `--server`,
+//! `--client` and those for their machines.
 //!
-//! They are declared here for all commands. A [`SavedProgram`] is their value in a file, and [`to_words`] prints it back as options.
+//! They are declared here for all commands.
+//! A [`SavedProgram`] is their value in a file, and [`to_words`] prints it back as options.
 
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -40,7 +42,8 @@ pub(super) enum ProgramSyntax {
     Positional,
 }
 
-// A doc comment here would become the text of a command. Options that require "in_virtual_time" accept --system, --virtual or --client.
+// A doc comment here would become the text of a command.
+// Options that require "in_virtual_time" accept --system, --virtual or --client.
 #[derive(Clone, Debug, Default, clap::Args)]
 #[command(group = clap::ArgGroup::new("in_virtual_time").args(["system", "virtual", "client"]).multiple(true))]
 pub(super) struct ExternalProgramArgs {
@@ -49,19 +52,19 @@ pub(super) struct ExternalProgramArgs {
     /// protocol.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["bin", "virtual", "server", "ready", "setup", "client"], help_heading = PROGRAM)]
     pub(super) system: Option<PathBuf>,
-    /// Run this program as every node instead of the scenario's protocol. This needs --virtual. Arguments for the program come
-    /// after --.
+    /// Run this program as every node instead of the scenario's protocol. This needs --virtual.
+    /// Arguments for the program come after --.
     #[arg(long, value_name = "PROGRAM", requires = "in_virtual_time", help_heading = PROGRAM)]
     pub(super) bin: Option<PathBuf>,
     #[cfg(unix)]
     #[arg(skip)]
     pub(super) syntax: ProgramSyntax,
-    /// Run the program in virtual time, which is fast and deterministic. On x86-64 Linux this works with any program. Elsewhere the
-    /// program must use one of the libraries in contrib/nodes.
+    /// Run the program in virtual time, which is fast and deterministic. On x86-64 Linux this works with any
+    /// program. Elsewhere the program must use one of the libraries in contrib/nodes.
     #[arg(id = "virtual", long = "virtual", requires = "bin", help_heading = PROGRAM)]
     is_virtual: bool,
-    /// Send the program's UDP and TCP packets through the simulated network. Node n3 has the host name n3 and the address 10.0.3.1.
-    /// This needs --virtual, on x86-64 Linux.
+    /// Send the program's UDP and TCP packets through the simulated network.
+    /// Node n3 has the host name n3 and the address 10.0.3.1. This needs --virtual, on x86-64 Linux.
     #[arg(long, requires = "in_virtual_time", help_heading = PROGRAM)]
     pub(super) sockets: bool,
     #[command(flatten)]
@@ -76,15 +79,16 @@ pub(super) struct ExternalProgramArgs {
     /// needs --client, and implies --virtual --sockets --disk.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command, requires = "client", conflicts_with = "bin", help_heading = PROGRAM)]
     pub(super) server: Option<String>,
-    /// Repeat this shell command on each node until it succeeds. Requests and faults begin after that (default: 1 s after every server
-    /// listens on a port).
+    /// Repeat this shell command on each node until it succeeds.
+    /// Requests and faults begin after that (default: 1 s after every server listens on a port).
     #[arg(long, value_name = "COMMAND", value_parser = parse_command, requires = "server", conflicts_with = "bin", help_heading = PROGRAM)]
     ready: Option<String>,
     /// Run this shell command once on the first node when all are ready, for example to create a table.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command, requires = "client", conflicts_with = "bin", help_heading = PROGRAM)]
     setup: Option<String>,
-    /// Run this shell command as each client of --server. It reads one request on each line, and prints one response. With the workload
-    /// command it runs once, and its exit status decides. Without --server the clients run on the nodes, and share their disks.
+    /// Run this shell command as each client of --server. It reads one request on each line, and prints one
+    /// response. With the workload command it runs once, and its exit status decides. Without --server the
+    /// clients run on the nodes, and share their disks.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command, conflicts_with = "bin", help_heading = PROGRAM)]
     pub(super) client: Option<String>,
     #[command(flatten)]
@@ -92,7 +96,8 @@ pub(super) struct ExternalProgramArgs {
     /// Arguments for --bin PROGRAM, or for --client.
     #[arg(last = true, value_name = "ARGUMENTS", requires = "bin", help_heading = PROGRAM)]
     pub(super) args: Vec<String>,
-    /// Whether the runs are stored. They are continued, merged and compared on other days, so their date must not depend on the day.
+    /// Whether the runs are stored.
+    /// They are continued, merged and compared on other days, so their date must not depend on the day.
     #[arg(skip)]
     are_runs_stored: bool,
 }
@@ -102,7 +107,8 @@ fn parse_command(text: &str) -> Result<String, String> {
 }
 
 impl ExternalProgramArgs {
-    /// Changes an option for a command that also runs programs in real time, and has no other positional arguments. For `mut_args`.
+    /// Changes an option for a command that also runs programs in real time, and has no other positional
+    /// arguments. For `mut_args`.
     pub(super) fn allow_real_time(arg: clap::Arg) -> clap::Arg {
         match arg.get_id().as_str() {
             "bin" => arg.requires(Resettable::Reset).conflicts_with("protocol").help(
@@ -146,7 +152,8 @@ impl ExternalProgramArgs {
         ExternalProgramArgs { are_runs_stored: folder.is_some(), ..self.clone() }
     }
 
-    /// Returns the registry of protocols. If the nodes are programs in virtual time, starts them, and lets them replace each protocol.
+    /// Returns the registry of protocols.
+    /// If the nodes are programs in virtual time, starts them, and lets them replace each protocol.
     pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
         self.reject_unused_disk_options()?;
         if !self.is_given() || (cfg!(unix) && self.is_real_time()) {
@@ -213,7 +220,8 @@ pub(super) fn format_options(program: &SavedProgram) -> String {
     shell_words(&to_words(program))
 }
 
-/// Returns an error if the machine could not carry out a run of programs, for example for lack of processes, files or memory.
+/// Returns an error if the machine could not carry out a run of programs, for example for lack of processes,
+/// files or memory.
 pub(super) fn resource_failure() -> Option<Failure> {
     let Shortage { program, error } = cancellation::shortage()?;
     #[cfg(unix)]

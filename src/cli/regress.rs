@@ -1,8 +1,9 @@
 //! `regress`: runs saved failures side by side, and fails until all of them pass.
 //!
-//! A shrunk failure expects to fail, so that `run` can tell whether it is still the same. This command ignores that expectation.
-//! A file that passes may only have missed the bug, so its [neighbours](crate::campaign::neighbours) must pass, too.
-//! As everywhere, only the command line names a program; a file merely says that it needs one.
+//! A shrunk failure expects to fail, so that `run` can tell whether it is still the same. This command
+//! ignores that expectation. A file that passes may only have missed the bug, so its
+//! [neighbours](crate::campaign::neighbours) must pass, too. As everywhere, only the command line names a
+//! program; a file merely says that it needs one.
 
 use std::borrow::Cow;
 use std::io::Write;
@@ -73,8 +74,8 @@ pub(super) struct Args {
     /// Stop at the first file that fails.
     #[arg(long, help_heading = super::EFFORT)]
     fail_fast: bool,
-    /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its run is long; for a system
-    /// file, at most as many as fit into a minute).
+    /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its
+    /// run is long; for a system file, at most as many as fit into a minute).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
     neighbours: Option<u64>,
     /// Number of threads (default: number of cores).
@@ -91,7 +92,8 @@ pub(super) struct Args {
     json: bool,
 }
 
-/// Returns the command that tests saved failures. `program_options` are quoted for a shell, and empty for a built-in protocol.
+/// Returns the command that tests saved failures.
+/// `program_options` are quoted for a shell, and empty for a built-in protocol.
 pub(super) fn format_command(path: &str, program_options: &str) -> String {
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = shell_word(&if path.starts_with('-') { format!("./{path}") } else { path.to_owned() });
@@ -142,7 +144,8 @@ impl FileResult {
         (self.case.outcome, self.exit_code) = (Outcome::Unknown, 2);
     }
 
-    /// Adds what the neighbours have shown. Returns the rows that follow the command in the report of one that fails.
+    /// Adds what the neighbours have shown.
+    /// Returns the rows that follow the command in the report of one that fails.
     fn add_neighbours(&mut self, neighbours: &Neighbours, loaded: &LoadedScenario<'_>) -> Vec<Row> {
         let Neighbours { finding, as_saved, run_count, unreached_count, tally, file, .. } = neighbours;
         self.neighbour_count = *run_count;
@@ -211,7 +214,8 @@ fn start_programs<'a>(built_in: &'a Protocols, args: &Args, files: &[FoundFile])
 /// What the runs of all files share.
 struct Regression<'a> {
     built_in: &'a Protocols,
-    /// The program of the command line, once for each of the settings that files have. It is empty if there is no program.
+    /// The program of the command line, once for each of the settings that files have.
+    /// It is empty if there is no program.
     programs: Vec<StartedProgram<'a>>,
     /// Whether that program is the system file of the working directory, which no option names.
     has_default_system: bool,
@@ -437,15 +441,16 @@ impl Regression<'_> {
     }
 }
 
-/// Returns whether a command has saved this scenario from a run of its protocol. A scenario that people write names a protocol, too, but
-/// `test` generates the name of a scenario, and all other commands add a digest.
+/// Returns whether a command has saved this scenario from a run of its protocol. A scenario that people write
+/// names a protocol, too, but `test` generates the name of a scenario, and all other commands add a digest.
 fn is_saved_from_protocol(loaded: &LoadedScenario<'_>) -> bool {
     let Scenario { name, workload, protocol, operations, expect, .. } = &loaded.scenario;
     let has_generated_name = *name == format!("{}-{}", workload.name, protocol.name);
     loaded.saved_program.is_none() && operations.is_some() && (has_generated_name || expect.digest.is_some())
 }
 
-/// Returns whether the saved run had simulated parts that the command line lacks. Without them its faults would have no effect.
+/// Returns whether the saved run had simulated parts that the command line lacks.
+/// Without them its faults would have no effect.
 fn lacks_simulation(saved: &SavedProgram, given: &SavedProgram) -> bool {
     let model = |program: &SavedProgram| program.disk.as_ref().map(|disk| disk.model);
     let has_sockets = |program: &SavedProgram| program.sockets || program.client.is_some();

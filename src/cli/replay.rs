@@ -1,4 +1,5 @@
-//! `replay`: prints the events of a run or a stored trace. With `--against` it finds the first difference to a stored trace.
+//! `replay`: prints the events of a run or a stored trace.
+//! With `--against` it finds the first difference to a stored trace.
 
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -48,11 +49,12 @@ pub(super) struct Args {
     /// Only events up to and including this time, such as 5.2s.
     #[arg(long, value_name = "T", help_heading = super::WINDOW)]
     until: Option<Time>,
-    /// Only events of this node, such as n3 or web: its messages, its requests, and what it does. Ends of faults are always shown.
+    /// Only events of this node, such as n3 or web: its messages, its requests, and what it does.
+    /// Ends of faults are always shown.
     #[arg(long, value_name = "NODE", help_heading = super::WINDOW)]
     node: Option<String>,
-    /// Compare the run with a trace that `run --trace` wrote, and show only the first event that differs. Exit with 1 if an
-    /// event differs, and else with 0, whatever the verdict.
+    /// Compare the run with a trace that `run --trace` wrote, and show only the first event that differs.
+    /// Exit with 1 if an event differs, and else with 0, whatever the verdict.
     #[arg(long, value_name = "TRACE", conflicts_with_all = ["from", "until", "node"])]
     against: Option<PathBuf>,
 }
@@ -144,7 +146,8 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
     Ok(0)
 }
 
-/// Runs the scenario, and prints the events in the window. If the run fails, also prints how the states of its nodes differ.
+/// Runs the scenario, and prints the events in the window.
+/// If the run fails, also prints how the states of its nodes differ.
 fn print_events(
     loaded: &LoadedScenario<'_>,
     window: Window,
@@ -176,7 +179,8 @@ fn print_events(
     Ok(summary)
 }
 
-/// Runs the scenario, and compares its trace with a stored one. Returns the summary of the run, and whether the traces differ.
+/// Runs the scenario, and compares its trace with a stored one.
+/// Returns the summary of the run, and whether the traces differ.
 fn compare_with_trace(
     loaded: &LoadedScenario<'_>,
     trace: &Path,
@@ -200,7 +204,8 @@ fn compare_with_trace(
     Ok((summary, true))
 }
 
-/// Checks that the trace's scenario, protocol, cluster size and seed match `loaded`. Returns the trace's engine version.
+/// Checks that the trace's scenario, protocol, cluster size and seed match `loaded`.
+/// Returns the trace's engine version.
 fn check_header(loaded: &LoadedScenario<'_>, trace: &Path) -> Result<u32, Failure> {
     let path = trace.display();
     let stored = header(&read_first_line(trace)?);

@@ -1,4 +1,5 @@
-//! `run`: runs a scenario once and prints the report. Options write a trace or a page, or repeat the run to check its determinism.
+//! `run`: runs a scenario once and prints the report.
+//! Options write a trace or a page, or repeat the run to check its determinism.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -40,16 +41,19 @@ Exit codes: 0 as the scenario expects; 1 not as expected; 2 verdict unknown;
 pub(super) struct Args {
     #[command(flatten)]
     run: RunArgs,
-    /// Write all events to FILE, one JSON object per line. With - the trace goes to stdout, and the report to stderr.
+    /// Write all events to FILE, one JSON object per line.
+    /// With - the trace goes to stdout, and the report to stderr.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     trace: Option<PathBuf>,
     #[command(flatten)]
     html: Html,
-    /// Repeat the run, in this process and in a new one, and compare all events. Exit with 3 if any event differs.
+    /// Repeat the run, in this process and in a new one, and compare all events.
+    /// Exit with 3 if any event differs.
     #[arg(long)]
     check_determinism: bool,
-    /// Run a shell command on a node at a moment, and stop. The run up to that moment, such as n1@4.2s, is the same. What the node
-    /// logs meanwhile goes to stderr. If the node is down or paused, or runs --bin --disk, the command sees only its files. Exit with 1 if it fails.
+    /// Run a shell command on a node at a moment, and stop. The run up to that moment, such as n1@4.2s, is
+    /// the same. What the node logs meanwhile goes to stderr. If the node is down or paused, or runs --bin
+    /// --disk, the command sees only its files. Exit with 1 if it fails.
     #[cfg(unix)]
     #[arg(long, num_args = 2, action = clap::ArgAction::Set, value_names = ["NODE@TIME", "COMMAND"])]
     #[arg(conflicts_with_all = ["trace", "html", "check_determinism", "json"])]

@@ -1,4 +1,5 @@
-//! `serve`: runs a single node on stdin and stdout. Maelstrom starts it with `--bin rumormill -- serve gossip`.
+//! `serve`: runs a single node on stdin and stdout.
+//! Maelstrom starts it with `--bin rumormill -- serve gossip`.
 
 use std::hash::{BuildHasher, Hasher};
 use std::io;
@@ -22,13 +23,16 @@ Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// The protocol, with settings if needed, such as gossip:fanout=3 (default: gossip, or in a new crate its own node).
+    /// The protocol, with settings if needed, such as gossip:fanout=3 (default: gossip, or in a new crate its
+    /// own node).
     #[arg(value_name = "PROTOCOL")]
     protocol: Option<String>,
-    /// Change a setting of the protocol, such as fanout=3. The value is JSON, or else a string. Can be repeated.
+    /// Change a setting of the protocol, such as fanout=3. The value is JSON, or else a string.
+    /// Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE")]
     set: Vec<String>,
-    /// Keep the node's durable state in this folder, and start from it. Each node needs its own. Without it, a restart loses all state.
+    /// Keep the node's durable state in this folder, and start from it. Each node needs its own.
+    /// Without it, a restart loses all state.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
     /// Seed for all random numbers of the node, for tests (default: a random one).

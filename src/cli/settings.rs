@@ -50,7 +50,8 @@ pub(super) fn load_settings<'a>(
 }
 
 impl ScenarioArgs {
-    /// Returns the options, merged with the scenario `file` and the system file. The program must have been applied to `protocols`.
+    /// Returns the options, merged with the scenario `file` and the system file.
+    /// The program must have been applied to `protocols`.
     pub(super) fn to_settings(
         &self,
         protocols: &Protocols,
@@ -113,7 +114,8 @@ impl ScenarioArgs {
         Ok(settings)
     }
 
-    /// Returns the workload of `--workload`, or else that of the system file, of `--protocol`, or of the program's own node.
+    /// Returns the workload of `--workload`, or else that of the system file, of `--protocol`, or of the
+    /// program's own node.
     fn choose_workload(&self, protocols: &Protocols, nodes: NodeKind) -> Result<&str, Failure> {
         if let Some(workload) = self.workload.as_deref().or(nodes.system_file().map(Deployment::workload)) {
             return Ok(workload);

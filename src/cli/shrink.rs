@@ -1,4 +1,5 @@
-//! `shrink`: searches for the smallest scenario that fails for the same reason as a given one, and prints the result.
+//! `shrink`: searches for the smallest scenario that fails for the same reason as a given one, and prints the
+//! result.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -37,7 +38,8 @@ const SMALL: &str = "small";
 pub(super) struct Args {
     #[command(flatten)]
     run: RunArgs,
-    /// Stop after this time, or after a number of runs such as 200runs, and write the smallest scenario found so far.
+    /// Stop after this time, or after a number of runs such as 200runs, and write the smallest scenario found
+    /// so far.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = super::EFFORT)]
     budget: Budget,
     /// Go on where a search has stopped. Its row `continue` has the position.
@@ -46,8 +48,8 @@ pub(super) struct Args {
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
-    /// Write the smallest scenario to FILE (default: next to the scenario, with the extension .small.json). With
-    /// --resume, the default is the scenario's own file.
+    /// Write the smallest scenario to FILE (default: next to the scenario, with the extension .small.json).
+    /// With --resume, the default is the scenario's own file.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     out: Option<PathBuf>,
     /// Print the report of the smallest run as JSON.
@@ -185,7 +187,8 @@ fn label_needs(result: &ShrinkResult) -> &'static str {
     if result.end != SearchEnd::Finished && result.after.scenario.system.is_some() { "with" } else { "needs" }
 }
 
-/// Returns the smallest scenario if its file could not be written, so that the result of a long search is not lost. Otherwise "".
+/// Returns the smallest scenario if its file could not be written, so that the result of a long search is not
+/// lost. Otherwise "".
 fn format_unwritten(result: &ShrinkResult) -> String {
     match result.write_result {
         Ok(()) => String::new(),
@@ -211,7 +214,8 @@ fn describe_search(result: &ShrinkResult) -> String {
     }
     let [before, after] = [&result.before, &result.after].map(|run| run.scenario.deviations.len());
     if before > 0 {
-        // If the scenario comes from `explore`, `before` was reported as the minimum. Explain why the shrunk one can have fewer.
+        // If the scenario comes from `explore`, `before` was reported as the minimum.
+        // Explain why the shrunk one can have fewer.
         let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
         row("deviations", &format!("{before} -> {after}{note}"));
     }

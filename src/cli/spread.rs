@@ -1,4 +1,5 @@
-//! `spread`: computes how far a rumour spreads in each round, and compares the result with random simulations (trials).
+//! `spread`: computes how far a rumour spreads in each round, and compares the result with random simulations
+//! (trials).
 
 use std::fmt::Write as _;
 use std::io::Write;
@@ -38,7 +39,8 @@ pub(super) struct Args {
     /// Number of different peers that a node contacts in a round, K.
     #[arg(short = 'k', long, value_name = "K", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     fanout: u64,
-    /// Number of rounds. Optional in the modes push-once and limited, in which nodes stop sending by themselves.
+    /// Number of rounds.
+    /// Optional in the modes push-once and limited, in which nodes stop sending by themselves.
     #[arg(short, long, value_name = "R", value_parser = probability_format::parse_u32, allow_hyphen_values = true)]
     rounds: Option<u32>,
     /// Which nodes send, and when.
@@ -50,11 +52,13 @@ pub(super) struct Args {
     /// With push-once: a node never sends the rumour back to the peer from which it first got the rumour.
     #[arg(long)]
     not_back_to_sender: bool,
-    /// With limited: memberlist's RetransmitMult (default: 4). A node sends this many copies for each decimal digit of N.
+    /// With limited: memberlist's RetransmitMult (default: 4).
+    /// A node sends this many copies for each decimal digit of N.
     #[arg(long, value_name = "N", value_parser = probability_format::parse_u32, allow_hyphen_values = true)]
     retransmit_mult: Option<u32>,
-    /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of scenario files. There is
-    /// no exact result then, so 10,000 random simulations are run, or as many as --trials says.
+    /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of
+    /// scenario files. There is no exact result then, so 10,000 random simulations are run, or as many as
+    /// --trials says.
     #[arg(long, value_name = "SHAPE", value_parser = super::topology::parse, default_value = "total")]
     topology: Topology,
     /// Also run this many random simulations.
@@ -90,7 +94,8 @@ enum ModeName {
     Pull,
     /// In every round informed nodes push to K peers, and the others pull from K peers.
     PushPull,
-    /// Informed nodes push to K peers in every round until they have sent a fixed number of copies, as in memberlist.
+    /// Informed nodes push to K peers in every round until they have sent a fixed number of copies, as in
+    /// memberlist.
     Limited,
 }
 
@@ -368,7 +373,8 @@ fn format_figures(answer: &Answer) -> String {
     match (answer.rounds_to_all.as_ref(), if_reached) {
         (Some(unconditional), if_reached) => {
             rounds_row(unconditional, "rounds to all", "");
-            // Trials measure only runs that reach all nodes within the round limit. Show that mean too, if it differs.
+            // Trials measure only runs that reach all nodes within the round limit.
+            // Show that mean too, if it differs.
             let differs =
                 |rounds: &&RoundsToAll| (rounds.mean - unconditional.mean).abs() >= MIN_VISIBLE_DIFFERENCE;
             if let Some(in_time) = if_reached.filter(differs) {

@@ -40,7 +40,8 @@ pub(super) fn load_stored_scenario<'a>(
     }))
 }
 
-/// Returns the scenario stored in `folder`, if it is an earlier version of the built-in scenario `name` with the same `--set` values.
+/// Returns the scenario stored in `folder`, if it is an earlier version of the built-in scenario `name` with
+/// the same `--set` values.
 pub(super) fn load_original_scenario<'a>(
     protocols: &'a Protocols,
     folder: &Path,
@@ -51,7 +52,8 @@ pub(super) fn load_original_scenario<'a>(
     let stored = manifest(folder)?.filter(|_| find_builtin_text(name).is_some());
     let Some(stored) = stored else { return Ok(None) };
     let Ok(original) = load_stored_scenario(protocols, folder, &stored)? else { return Ok(None) };
-    // The stored scenario includes the values of `--set`. If they differ from those of this command, this is another sweep.
+    // The stored scenario includes the values of `--set`.
+    // If they differ from those of this command, this is another sweep.
     let mut patched = original.document.clone();
     let has_same_overrides =
         overrides.set.iter().all(|assignment| apply_assignment(&mut patched, assignment).is_ok())
@@ -61,9 +63,11 @@ pub(super) fn load_original_scenario<'a>(
     Ok((has_same_name && has_same_overrides && has_changed).then_some(original))
 }
 
-/// Returns the manifest with which the sweep in `folder` continues. It is `current`, but names the engine versions of runs that are already stored.
+/// Returns the manifest with which the sweep in `folder` continues.
+/// It is `current`, but names the engine versions of runs that are already stored.
 ///
-/// If an earlier release serialized the same scenario differently, the result keeps the stored scenario text and id.
+/// If an earlier release serialized the same scenario differently, the result keeps the stored scenario text
+/// and id.
 pub(super) fn resume_manifest(
     protocols: &Protocols,
     folder: Option<&Path>,

@@ -1,4 +1,5 @@
-//! The summary of a sweep: prints and exports it, and saves the first failing scenario. `sweep` and `merge` share it.
+//! The summary of a sweep: prints and exports it, and saves the first failing scenario.
+//! `sweep` and `merge` share it.
 
 use std::io::Write;
 use std::ops::Range;
@@ -73,18 +74,19 @@ pub(super) struct Exports {
     /// Write the charts of the HTML page to FILE as SVG, for slides and documents.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     pub(super) svg: Option<PathBuf>,
-    /// Find the setting with the fewest messages at which 99 % of the values reach all nodes within this time, such as 400ms, in every
-    /// run.
+    /// Find the setting with the fewest messages at which 99 % of the values reach all nodes within this
+    /// time, such as 400ms, in every run.
     #[arg(long, value_name = "LENGTH", help_heading = super::OUTPUT)]
     pub(super) within: Option<Span>,
-    /// Exit with CODE instead of 1 if a run failed, so that a cluster's scheduler can tell a failed run from a failed job. With 0, unknown
-    /// verdicts exit with 0, too.
+    /// Exit with CODE instead of 1 if a run failed, so that a cluster's scheduler can tell a failed run from
+    /// a failed job. With 0, unknown verdicts exit with 0, too.
     #[arg(long, value_name = "CODE", default_value_t = 1, help_heading = super::OUTPUT)]
     fail_exit: u8,
 }
 
 impl Exports {
-    /// Returns an error if an output would overwrite a `reserved` file, a file in these folders, or another output.
+    /// Returns an error if an output would overwrite a `reserved` file, a file in these folders, or another
+    /// output.
     pub(super) fn check_output_paths(
         &self,
         reserved: impl IntoIterator<Item = ReservedFile<'static>>,
@@ -110,12 +112,14 @@ impl Exports {
         }
     }
 
-    /// Returns options that make [`Exports::empty_summary`] collect the figures for charts. The path in `html` is a dummy.
+    /// Returns options that make [`Exports::empty_summary`] collect the figures for charts.
+    /// The path in `html` is a dummy.
     pub(super) fn for_charts(within: Option<Span>) -> Exports {
         Exports { html: Html { html: Some(PathBuf::new()) }, within, fail_exit: 1, ..Exports::default() }
     }
 
-    /// Returns an error if `--figures` names a figure that some stored runs lack. Without `--figures`, such cells just stay empty.
+    /// Returns an error if `--figures` names a figure that some stored runs lack.
+    /// Without `--figures`, such cells just stay empty.
     pub(super) fn check_figures_stored(&self, summary: &SweepSummary, folder: &Path) -> Result<(), Failure> {
         let Some(name) = summary.lacking.as_ref().filter(|_| !self.figures.is_empty()) else { return Ok(()) };
         let text = format!(
@@ -125,7 +129,8 @@ impl Exports {
         Err(Failure::usage(text))
     }
 
-    /// Returns an empty summary with the figures for the table and the charts. `folders` hold runs that will be included.
+    /// Returns an empty summary with the figures for the table and the charts.
+    /// `folders` hold runs that will be included.
     pub(super) fn empty_summary(
         &self,
         base: &LoadedScenario<'_>,
@@ -135,7 +140,8 @@ impl Exports {
         let columns = load::table_columns(&self.figures, base, folders)?;
         let has_figure =
             |name: &&&str| Figure::find(base.registry_entry.figures.iter().chain(METRICS), name).is_some();
-        // `--within` and the comparison of several settings need the latency and the cost, which are among the chart figures.
+        // `--within` and the comparison of several settings need the latency and the cost, which are among
+        // the chart figures.
         let needs_chart_figures = self.html.html.is_some()
             || self.svg.is_some()
             || self.all.export_all.is_some()
@@ -220,7 +226,8 @@ pub(super) fn load_point<'a>(
     })
 }
 
-/// Prints and exports the summary of a sweep, and saves its first failing scenario. `covered` is `None` if this command has run no sweep.
+/// Prints and exports the summary of a sweep, and saves its first failing scenario.
+/// `covered` is `None` if this command has run no sweep.
 pub(super) fn print_summary(
     protocols: &Protocols,
     exports: &Exports,
@@ -238,7 +245,8 @@ pub(super) fn print_summary(
         }
         Err(failure) => SaveOutcome::Unsaved { why: failure.text },
     });
-    // `--within` limits the time in which values spread, so it does not apply to workloads without such values.
+    // `--within` limits the time in which values spread, so it does not apply to workloads without such
+    // values.
     let has_latency = Figure::find(sweep.base.registry_entry.figures, LATENCY).is_some();
     if exports.within.is_some() && !has_latency {
         let name = &sweep.base.scenario.workload.name;
@@ -291,7 +299,8 @@ pub(super) fn print_summary(
     Ok(exports.to_exit_code(summary.verdicts().verdict()))
 }
 
-/// Writes `text` to `path`, if one is given. `option` is the flag that gave the path, such as "--svg", for the error message.
+/// Writes `text` to `path`, if one is given.
+/// `option` is the flag that gave the path, such as "--svg", for the error message.
 pub(super) fn export(path: Option<&Path>, option: &str, text: &dyn Fn() -> String) -> Result<(), Failure> {
     let Some(path) = path else { return Ok(()) };
     let context = format!("{}: cannot be written; choose another {option} FILE", path.display());
@@ -306,7 +315,8 @@ fn save_first_failure(
 ) -> Result<PathBuf, Failure> {
     let loaded = load_point(protocols, &sweep.base.document, &sweep.points[first.point])?;
     let protocol = loaded.protocol();
-    // The program is not part of the scenario document. `merge` has no `--bin` to supply it, so fall back to the base scenario.
+    // The program is not part of the scenario document.
+    // `merge` has no `--bin` to supply it, so fall back to the base scenario.
     let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
     let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
     tested_program::check_requests_drawable(sweep.base, protocol, &scenario)?;

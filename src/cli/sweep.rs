@@ -1,4 +1,5 @@
-//! `sweep`: runs a scenario with many seeds and settings. With `--out` it stores each run, and continues after an interrupt.
+//! `sweep`: runs a scenario with many seeds and settings.
+//! With `--out` it stores each run, and continues after an interrupt.
 
 use std::io::Write;
 use std::ops::Range;
@@ -57,8 +58,8 @@ pub(super) struct Args {
     /// Measure messages in bytes, too.
     #[arg(long, help_heading = super::CHANGES)]
     bytes: bool,
-    /// Run the seeds with each of these values for a key: A..B, A..=B, or a list separated by commas. If the option is repeated, all
-    /// combinations are run.
+    /// Run the seeds with each of these values for a key: A..B, A..=B, or a list separated by commas.
+    /// If the option is repeated, all combinations are run.
     #[arg(long, value_name = "KEY=VALUES", help_heading = super::CHANGES)]
     vary: Vec<Vary>,
     /// Run only the I-th of N shards of the seeds, counted from 1. `merge` combines them.
@@ -142,7 +143,8 @@ impl Args {
         Args { seeds, jobs, stop, bytes: true, vary: vec![vary], exports, logs, ..Args::default() }
     }
 
-    /// Returns whether an early stop shortens the range of seeds. A stored sweep or a shard keeps its range, and stays incomplete.
+    /// Returns whether an early stop shortens the range of seeds.
+    /// A stored sweep or a shard keeps its range, and stays incomplete.
     fn may_shorten_seeds(&self) -> bool {
         (self.stop.fail_fast || self.stop.duration.is_some()) && self.out.is_none() && self.shard.is_none()
     }
@@ -278,7 +280,8 @@ fn run_remaining(
     let total = seeds_per_point.saturating_mul(points.len() as u64);
     let mut folder = None;
     if let Some(path) = &args.out {
-        // Collect the stored runs 1, 2, 4, 8, ... and the last. To detect a changed program, the last is rerun, or all if the engine differs.
+        // Collect the stored runs 1, 2, 4, 8, ... and the last.
+        // To detect a changed program, the last is rerun, or all if the engine differs.
         let (mut stored_count, mut samples) = (0_u64, Vec::new());
         let state = Folder::open(path, manifest, points, |point, record| {
             summary.add(point, record);
@@ -320,8 +323,8 @@ fn run_remaining(
         manifest.engines.clone_from(&folder.manifest.engines);
     }
     let protocols = logged_protocols(&args.logs, points, loaded)?;
-    // A folder has all seeds of the first point, then those of the second one. If the seeds may be shortened, the points take turns
-    // instead, so that all get the same seeds.
+    // A folder has all seeds of the first point, then those of the second one.
+    // If the seeds may be shortened, the points take turns instead, so that all get the same seeds.
     let takes_turns = args.may_shorten_seeds();
     let point_count = points.len() as u64;
     let run = |number: u64| {
@@ -379,7 +382,8 @@ fn run_remaining(
     Ok((summary, end))
 }
 
-/// Returns the protocol of each point, with its runs logged. If there are several points, the logs are marked with their settings.
+/// Returns the protocol of each point, with its runs logged.
+/// If there are several points, the logs are marked with their settings.
 fn logged_protocols(
     logs: &LogArgs,
     points: &[Point],
@@ -438,7 +442,8 @@ fn report_incomplete(
     Ok(())
 }
 
-/// Moves the stored runs of an earlier engine to a backup file, so that all runs of the sweep come from one engine.
+/// Moves the stored runs of an earlier engine to a backup file, so that all runs of the sweep come from one
+/// engine.
 pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifest) -> Result<(), Failure> {
     let (runs, engine) = (folder.runs, folder.manifest.engine_names(" and "));
     let backup = folder.restart(manifest)?;

@@ -1,7 +1,8 @@
-//! The system file of a command: when `rumormill.toml` is used without an option, how it is read, and how a scenario is fitted to it.
+//! The system file of a command: when `rumormill.toml` is used without an option, how it is read, and how a
+//! scenario is fitted to it.
 //!
-//! A scenario only names what the file has. If it names another role, node or variable, it is rejected before any command runs.
-//! The checks are always those of the file as it is now.
+//! A scenario only names what the file has. If it names another role, node or variable, it is rejected before
+//! any command runs. The checks are always those of the file as it is now.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -27,7 +28,8 @@ use crate::scenario::maelstrom_timeout;
 /// The value of `--system` that stands for no option. Commands in reports leave it out.
 pub(super) const HERE: &str = ".";
 
-/// Adds `--system` to a command line that names no nodes, if the working directory has a system file and the command needs one.
+/// Adds `--system` to a command line that names no nodes, if the working directory has a system file and the
+/// command needs one.
 pub(super) fn add_default(
     mut words: Vec<OsString>,
     command: impl FnOnce() -> clap::Command,
@@ -75,7 +77,8 @@ pub(super) fn add_default(
     words
 }
 
-/// Returns whether a file has a scenario that was saved from a system file, or that says nothing about its nodes.
+/// Returns whether a file has a scenario that was saved from a system file, or that says nothing about its
+/// nodes.
 pub(super) fn needs_system_file(name: &str) -> bool {
     let Some(document) = read_document(name) else { return false };
     let has = |key: &str| has_key(&document, key);
@@ -130,7 +133,8 @@ pub(super) fn to_failure(deployment: &Deployment, error: ScenarioError) -> Failu
     }
 }
 
-/// Lets `--env` replace a variable of the file. One of `[vary]` then has only the value that the option gives it.
+/// Lets `--env` replace a variable of the file.
+/// One of `[vary]` then has only the value that the option gives it.
 ///
 /// Scenarios have the values of `[vary]`. So a variable leaves that table if its value may be a secret.
 pub(super) fn apply_variables(deployment: &mut Deployment, options: &[String]) {
@@ -172,7 +176,8 @@ pub(super) fn read_variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
-/// Returns whether a scenario lists its requests in place of the file's load, and says nothing about final ones. A saved scenario has roles.
+/// Returns whether a scenario lists its requests in place of the file's load, and says nothing about final
+/// ones. A saved scenario has roles.
 pub(super) fn omits_final_requests(document: &Document, deployment: &Deployment) -> bool {
     let has = |path| has_key(document, path);
     (deployment.clients.requests.is_some() || !deployment.clients.final_requests.is_empty())
@@ -181,7 +186,8 @@ pub(super) fn omits_final_requests(document: &Document, deployment: &Deployment)
         && !has("system.roles")
 }
 
-/// Gives a saved scenario the `settle` and the `timeout` of the file, if the file has raised them since. Returns a sentence for each.
+/// Gives a saved scenario the `settle` and the `timeout` of the file, if the file has raised them since.
+/// Returns a sentence for each.
 pub(super) fn follow_longer_limits(document: &mut Document, deployment: &Deployment) -> Vec<String> {
     let saved = document.get::<SystemChoices>("system").and_then(Result::ok);
     let Some(saved) = saved.filter(|saved| !saved.roles.is_empty()) else { return Vec::new() };

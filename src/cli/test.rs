@@ -1,4 +1,5 @@
-//! `test`: runs a protocol or a program with Maelstrom's options. It runs one seed or many, in virtual or in real time.
+//! `test`: runs a protocol or a program with Maelstrom's options.
+//! It runs one seed or many, in virtual or in real time.
 //!
 //! The options become settings, whose scenario is loaded like a file. `--save` writes it.
 
@@ -71,7 +72,8 @@ pub(super) struct Args {
     /// Run many seeds: A..B excludes B, A..=B includes it.
     #[arg(long, value_name = "A..B", value_parser = load::parse_seeds, help_heading = SEEDS)]
     seeds: Option<std::ops::Range<u64>>,
-    /// Run this many seeds, starting with --seed. With real processes the seeds run one after the other, until one fails.
+    /// Run this many seeds, starting with --seed.
+    /// With real processes the seeds run one after the other, until one fails.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "seeds", help_heading = SEEDS)]
     test_count: Option<u64>,
     #[command(flatten)]
@@ -81,18 +83,22 @@ pub(super) struct Args {
     /// Number of threads that run the seeds (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = SEEDS)]
     jobs: Option<usize>,
-    /// Shrink the first failure. This writes the smallest scenario that fails for the same reason next to the failing one.
+    /// Shrink the first failure.
+    /// This writes the smallest scenario that fails for the same reason next to the failing one.
     #[arg(long, help_heading = FAILURES)]
     shrink: bool,
-    /// Stop shrinking after this time, or after a number of runs such as 200runs, and keep the smallest scenario found so far.
+    /// Stop shrinking after this time, or after a number of runs such as 200runs, and keep the smallest
+    /// scenario found so far.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, requires = "shrink", help_heading = FAILURES)]
     budget: Budget,
-    /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is given).
+    /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is
+    /// given).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = nodes::parse_name, conflicts_with = "node_count", alias = "node", help_heading = super::PROGRAM)]
     nodes: Vec<NodeId>,
     #[command(flatten)]
     logs: LogArgs,
-    /// Write all events to FILE, one JSON object per line. With - the trace goes to stdout, and the report to stderr.
+    /// Write all events to FILE, one JSON object per line.
+    /// With - the trace goes to stdout, and the report to stderr.
     #[arg(long, value_name = "FILE", conflicts_with = "seeds", help_heading = super::OUTPUT)]
     trace: Option<PathBuf>,
     #[command(flatten)]
@@ -111,7 +117,8 @@ pub(super) struct Args {
     /// Write the scenario of the first seed to FILE, with all random choices written out.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     save: Option<PathBuf>,
-    /// First repeat the run of the first seed, in this process and in a new one, and compare all events. Exit with 3 if any event differs.
+    /// First repeat the run of the first seed, in this process and in a new one, and compare all events.
+    /// Exit with 3 if any event differs.
     #[arg(long, help_heading = SEEDS)]
     check_determinism: bool,
 }
@@ -137,7 +144,8 @@ impl Args {
         options.to_settings(protocols, &self.program, &self.overrides, None)
     }
 
-    /// Formats the report of one run. Returns `None` for the short report of a failure, which needs more than the run itself.
+    /// Formats the report of one run.
+    /// Returns `None` for the short report of a failure, which needs more than the run itself.
     fn format_report(&self, report: &Report<'_>, terminal: Terminal, started_at: Instant) -> Option<String> {
         if self.json {
             Some(FollowUp::new(None).add_to_json(&report.json(None)))
@@ -282,7 +290,8 @@ fn note_unfair_faults(settings: &Settings, loaded: &LoadedScenario<'_>) {
     }
 }
 
-/// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.
+/// Returns the shell command that repeats a single seed: this process's command line with the options for
+/// seeds replaced by `--seed`.
 fn replay_command(subject: Subject, seed: u64) -> String {
     command_for_seed(subject, &["--save"], seed)
 }

@@ -1,5 +1,5 @@
-//! Tracks which external program a scenario tests. A scenario saved from a `--bin` run has the program in the key `tested_program`, and
-//! commands that run it again require `--bin`.
+//! Tracks which external program a scenario tests. A scenario saved from a `--bin` run has the program in the
+//! key `tested_program`, and commands that run it again require `--bin`.
 
 use rumormill_core::internal::SavedProgram;
 
@@ -52,7 +52,8 @@ impl RunArgs {
         move |arg| if arg.get_id() == "scenario" { arg.value_name(name).help(help) } else { arg }
     }
 
-    /// Returns the registry for a command that reports the scenario's own run: with the program of `--bin`, and with that run logged.
+    /// Returns the registry for a command that reports the scenario's own run: with the program of `--bin`,
+    /// and with that run logged.
     pub(super) fn logged_protocols(&self, protocols: &Protocols) -> Result<Protocols, Failure> {
         self.logs
             .apply_to(self.external.for_scenario(&self.scenario).apply_to(protocols)?, LoggedRuns::OneSeed)
@@ -83,7 +84,8 @@ pub(super) fn load_to_run<'a>(
     Ok(loaded)
 }
 
-/// Updates a saved failure to the system file as it is now. Returns a sentence for each difference that may change its verdict.
+/// Updates a saved failure to the system file as it is now.
+/// Returns a sentence for each difference that may change its verdict.
 pub(super) fn update_to_system_file(loaded: &mut LoadedScenario<'_>) -> Vec<String> {
     let subject = loaded.subject();
     let Some((saved, file)) = loaded.saved_system.as_ref().zip(subject.system_file()) else {
@@ -98,7 +100,8 @@ pub(super) fn update_to_system_file(loaded: &mut LoadedScenario<'_>) -> Vec<Stri
     changes
 }
 
-/// Prints a note if the scenario was saved with other disks than this command gives the nodes. Crashes then have other effects.
+/// Prints a note if the scenario was saved with other disks than this command gives the nodes.
+/// Crashes then have other effects.
 fn note_other_disk(loaded: &LoadedScenario<'_>) {
     if let Some((saved, given)) = loaded.saved_program.as_ref().zip(loaded.subject().to_saved_program())
         && let Some(disk) = saved.disk.as_ref().filter(|_| saved.disk != given.disk)
@@ -116,7 +119,8 @@ pub(super) fn assigned_keys(assignments: &[String]) -> impl Iterator<Item = &str
     pairs.filter(|(_, value)| value.trim() != "null").map(|(key, _)| key)
 }
 
-/// Rejects a scenario saved from a `--bin` run, unless `--bin` is given again or `changed_keys` includes `protocol`.
+/// Rejects a scenario saved from a `--bin` run, unless `--bin` is given again or `changed_keys` includes
+/// `protocol`.
 pub(super) fn check_program_given<'a>(
     loaded: &LoadedScenario<'_>,
     mut changed_keys: impl Iterator<Item = &'a str>,
@@ -150,7 +154,8 @@ fn unknown_program() -> SavedProgram {
     SavedProgram::new("PROGRAM".to_owned())
 }
 
-/// Returns the external program that the nodes are. Commands without `--bin`, such as `merge`, take it from the stored scenario.
+/// Returns the external program that the nodes are.
+/// Commands without `--bin`, such as `merge`, take it from the stored scenario.
 pub(super) fn program_of(loaded: &LoadedScenario<'_>) -> Option<SavedProgram> {
     let program = loaded.subject().options().or(loaded.saved_program.as_ref());
     loaded.scenario.program.is_some().then(|| program.cloned().unwrap_or_else(unknown_program))
@@ -166,8 +171,9 @@ pub(super) fn unavailable_program<'a>(protocol: &dyn Protocol, scenario: &'a Sce
     scenario.program.as_deref().filter(|_| protocol.arguments().is_empty())
 }
 
-/// Returns an error if the scenario's requests cannot be listed without running its program, and this command has no `--bin`.
-/// The program is needed if idle clients replace busy ones, because response times then decide which client sends each request.
+/// Returns an error if the scenario's requests cannot be listed without running its program, and this command
+/// has no `--bin`. The program is needed if idle clients replace busy ones, because response times then
+/// decide which client sends each request.
 pub(super) fn check_requests_drawable(
     base: &LoadedScenario<'_>,
     protocol: &dyn Protocol,
@@ -194,7 +200,8 @@ pub(super) fn note_unused_program(args: &ExternalProgramArgs, reason: &str) {
     note_unused(&[("--bin", args.is_given())], reason);
 }
 
-/// Prints a note for each option that is given although it has no effect. `options` has each name, and whether it is given.
+/// Prints a note for each option that is given although it has no effect.
+/// `options` has each name, and whether it is given.
 pub(super) fn note_unused(options: &[(&str, bool)], reason: &str) {
     for (option, is_given) in options {
         if *is_given {

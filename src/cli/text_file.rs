@@ -1,5 +1,6 @@
-//! Decodes a text file as other programs save it: UTF-8 or UTF-16, with or without a byte-order mark, or the Windows-1252 of old
-//! spreadsheets; with any line ends; plain or packed with gzip. It knows no format, and its errors quote nothing of the file.
+//! Decodes a text file as other programs save it: UTF-8 or UTF-16, with or without a byte-order mark, or the
+//! Windows-1252 of old spreadsheets; with any line ends; plain or packed with gzip. It knows no format, and
+//! its errors quote nothing of the file.
 
 use std::io::Read;
 
@@ -32,8 +33,8 @@ const WINDOWS_1252: [char; 32] = [
     '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
 ];
 
-/// Returns the text of a file, without a byte-order mark and with `\n` for each line end. Bytes that are not UTF-8 are read as Windows-1252.
-/// `max_bytes` limits what gzip unpacks to. Plain UTF-8 is not copied.
+/// Returns the text of a file, without a byte-order mark and with `\n` for each line end. Bytes that are not
+/// UTF-8 are read as Windows-1252. `max_bytes` limits what gzip unpacks to. Plain UTF-8 is not copied.
 pub(super) fn decode(bytes: Vec<u8>, max_bytes: u64) -> Result<String, NotText> {
     let bytes = if is_packed(&bytes) { gunzip(&bytes, max_bytes)? } else { bytes };
     match bytes[..] {

@@ -3,7 +3,8 @@
 use super::Failure;
 use crate::base::topology::Topology;
 
-/// Converts the value of `--topology` to JSON. The value is a word such as grid, or an object such as {"random-regular": 8}.
+/// Converts the value of `--topology` to JSON.
+/// The value is a word such as grid, or an object such as {"random-regular": 8}.
 pub(super) fn to_json(text: &str) -> String {
     if text.trim_start().starts_with('{') { text.to_owned() } else { serde_json::json!(text).to_string() }
 }

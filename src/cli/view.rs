@@ -1,4 +1,5 @@
-//! `view`: shows a run, a stored trace or a stored sweep as a page or a drawing, or exports the events for another program.
+//! `view`: shows a run, a stored trace or a stored sweep as a page or a drawing, or exports the events for
+//! another program.
 
 use std::fs::File;
 use std::io::{BufWriter, Write};
@@ -43,7 +44,8 @@ Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// A scenario file, the name of a built-in scenario, a trace that `--trace` wrote, or the folder of a sweep.
+    /// A scenario file, the name of a built-in scenario, a trace that `--trace` wrote, or the folder of a
+    /// sweep.
     #[arg(value_name = "FILE")]
     input: String,
     #[command(flatten)]
@@ -58,7 +60,8 @@ pub(super) struct Args {
     /// With --live: listen on this port (default: any free one).
     #[arg(long, value_name = "N", requires = "live", help_heading = super::OUTPUT)]
     port: Option<u16>,
-    /// Write the page to FILE (default: the name of the input with the extension .html, in the current folder).
+    /// Write the page to FILE (default: the name of the input with the extension .html, in the current
+    /// folder).
     #[arg(short, long, value_name = "FILE", help_heading = super::OUTPUT)]
     out: Option<PathBuf>,
     /// Write an SVG drawing to FILE instead of a page, for slides and documents.
@@ -70,15 +73,16 @@ pub(super) struct Args {
     /// End of the time range that the page shows when it opens.
     #[arg(long, value_name = "T", help_heading = super::WINDOW)]
     until: Option<Time>,
-    /// The value that is selected when the page opens: the page shows how the value spread, and which nodes lack it.
+    /// The value that is selected when the page opens: the page shows how the value spread, and which nodes
+    /// lack it.
     #[arg(long, value_name = "VALUE", help_heading = super::WINDOW)]
     value: Option<String>,
-    /// For a sweep: find the setting with the fewest messages at which 99 % of the values reach all nodes within this time, such as
-    /// 400ms.
+    /// For a sweep: find the setting with the fewest messages at which 99 % of the values reach all nodes
+    /// within this time, such as 400ms.
     #[arg(long, value_name = "LENGTH", help_heading = super::OUTPUT)]
     within: Option<Span>,
-    /// Export the events in a format for other programs: csv, mermaid (a sequence diagram for Markdown) or perfetto (for
-    /// ui.perfetto.dev). They go to stdout, unless --out names a file.
+    /// Export the events in a format for other programs: csv, mermaid (a sequence diagram for Markdown) or
+    /// perfetto (for ui.perfetto.dev). They go to stdout, unless --out names a file.
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "svg", help_heading = super::OUTPUT)]
     format: Option<FormatName>,
     /// With --format: export only events of this node, such as n3 or web.
@@ -191,7 +195,8 @@ impl Args {
         self.write_picture(out, &|| page.to_svg(), &|| page.to_html(), &self.page_path())
     }
 
-    /// Writes the drawing if `--svg` is given. Otherwise writes the page to `--out`, or else to `default_path`.
+    /// Writes the drawing if `--svg` is given.
+    /// Otherwise writes the page to `--out`, or else to `default_path`.
     fn write_picture(
         &self,
         out: &mut dyn Write,

@@ -1,4 +1,5 @@
-//! `why`: shows how the probability of a failure changes during the run, when the failure became likely, and what happened then.
+//! `why`: shows how the probability of a failure changes during the run, when the failure became likely, and
+//! what happened then.
 
 use std::io::Write;
 use std::num::{NonZeroU32, NonZeroUsize};
@@ -117,7 +118,8 @@ struct TranscriptExcerpt {
 }
 
 impl WhyAnalysis {
-    /// Runs the scenario, and then repeats it with new random draws from various instants on, to find when its failure was decided.
+    /// Runs the scenario, and then repeats it with new random draws from various instants on, to find when
+    /// its failure was decided.
     fn search(
         loaded: &LoadedScenario<'_>,
         budget: SearchBudget,

@@ -17,7 +17,8 @@ impl Deployment {
         }
     }
 
-    /// Returns what to change if a request always gets this error, or `None` if the file is not its likely cause.
+    /// Returns what to change if a request always gets this error, or `None` if the file is not its likely
+    /// cause.
     pub(crate) fn advise_on_error(&self, request: &HttpRequest, error: &HttpError) -> Option<String> {
         let (objection, status, body) = match &error.cause {
             Cause::Response { objection, status, body, .. } => (objection, status, body),

@@ -46,15 +46,19 @@ pub(crate) enum Demand {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 struct CheckKeys {
-    /// The shell command. Any exit status but 0 fails the run. With `prints` or `equal`, it can also be a request such as "GET /stock".
+    /// The shell command. Any exit status but 0 fails the run.
+    /// With `prints` or `equal`, it can also be a request such as "GET /stock".
     run: Option<String>,
     /// What `run` must print.
     prints: Option<Scalar>,
-    /// In place of `run`: a request such as "GET /orders", or a command, that must list the id of each acknowledged write once.
+    /// In place of `run`: a request such as "GET /orders", or a command, that must list the id of each
+    /// acknowledged write once.
     once_in: Option<String>,
-    /// In place of `run`: a request such as "GET /settings/$KEY", or a command, that must show the id of the last write to each key.
+    /// In place of `run`: a request such as "GET /settings/$KEY", or a command, that must show the id of the
+    /// last write to each key.
     latest_in: Option<String>,
-    /// The writes that the check looks for, such as "POST /orders". By default, those that it lists in a run without faults.
+    /// The writes that the check looks for, such as "POST /orders".
+    /// By default, those that it lists in a run without faults.
     of: Option<String>,
     /// Where the listing has the id of each record, such as "$.items[*].title".
     ids: Option<Selector>,

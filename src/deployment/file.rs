@@ -1,4 +1,5 @@
-//! Parses a system file. Its TOML becomes a document like a scenario, so both have the same errors, here with the lines of the TOML.
+//! Parses a system file. Its TOML becomes a document like a scenario, so both have the same errors, here with
+//! the lines of the TOML.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,7 +19,8 @@ pub(crate) const FILE_NAME: &str = "rumormill.toml";
 /// Maximum size of a system file, in bytes.
 const MAX_FILE_BYTES: usize = 1 << 20;
 
-/// Maximum length of a command or another text, in bytes. Linux limits each argument of a program to 128 KiB, and quotes need room.
+/// Maximum length of a command or another text, in bytes.
+/// Linux limits each argument of a program to 128 KiB, and quotes need room.
 const MAX_TEXT_BYTES: usize = 16 << 10;
 
 /// Maximum length of a line that an error quotes, in characters.
@@ -68,7 +70,8 @@ pub(crate) fn schema() -> String {
     format!("{:#}\n", schema.to_value())
 }
 
-/// Converts TOML to JSON with the same order of keys, and records their lines. That of a syntax error has the empty path.
+/// Converts TOML to JSON with the same order of keys, and records their lines.
+/// That of a syntax error has the empty path.
 fn to_json(bytes: Vec<u8>, lines: &mut BTreeMap<String, usize>) -> Result<String, ScenarioError> {
     if bytes.len() > MAX_FILE_BYTES {
         return Err(ScenarioError::at(

@@ -54,7 +54,8 @@ pub(crate) struct HttpRequest {
     /// Headers that add to those of the system file, or replace them.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub(crate) headers: IndexMap<String, String>,
-    /// Whether the path, the body and the headers have names that the client fills in. A dollar sign is then `$$`.
+    /// Whether the path, the body and the headers have names that the client fills in.
+    /// A dollar sign is then `$$`.
     #[serde(rename = "template", default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_template: bool,
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
@@ -75,7 +76,8 @@ pub(crate) struct HttpRequest {
     /// The value of `$KEY`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) key: Option<serde_json::Value>,
-    /// Tells it from a request that a user's load has printed for a user's client, which may have the same fields.
+    /// Tells it from a request that a user's load has printed for a user's client, which may have the same
+    /// fields.
     #[serde(rename = "http", default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_marked: bool,
 }
@@ -149,7 +151,8 @@ impl HttpRequest {
         std::iter::once(self).chain(&self.then)
     }
 
-    /// Returns the type and the method of each request of the flow, including those that shrinking has removed.
+    /// Returns the type and the method of each request of the flow, including those that shrinking has
+    /// removed.
     ///
     /// A form has no DELETE, so a later POST to a path such as /notes/7/delete counts as one.
     pub(crate) fn list_planned_steps(&self) -> Vec<(&str, &str)> {
@@ -217,7 +220,8 @@ impl fmt::Display for HttpResponse {
 
 /// Returns whether an error is the deliberate answer of a working server.
 ///
-/// For other clients, that is any definite error. But a refused connection is definite, too, and a conflict after a retry is not.
+/// For other clients, that is any definite error.
+/// But a refused connection is definite, too, and a conflict after a retry is not.
 pub(crate) fn is_refusal(request: &str, rejection: &Rejection) -> bool {
     HttpError::of(request, rejection).map_or(rejection.code.is_definite(), |error| error.is_refusal())
 }
@@ -232,7 +236,8 @@ fn to_last_segment(kind: &str) -> &str {
     path.trim_end_matches('/').rsplit('/').next().unwrap_or_default()
 }
 
-/// Returns whether a DELETE of this type is for the record of its flow. `DELETE /cart` and `DELETE /notes/$NOTE/star` are not.
+/// Returns whether a DELETE of this type is for the record of its flow.
+/// `DELETE /cart` and `DELETE /notes/$NOTE/star` are not.
 pub(crate) fn names_record(kind: &str, body: &str) -> bool {
     let last_segment = to_last_segment(kind);
     let query = kind.split_once('?').map_or("", |(_, query)| query);
@@ -253,7 +258,8 @@ pub(crate) fn choose_content_type(body: &str) -> &'static str {
     }
 }
 
-/// Returns a text that ends with a body, in one line. Of a page of HTML it has the title, since its start says nothing.
+/// Returns a text that ends with a body, in one line.
+/// Of a page of HTML it has the title, since its start says nothing.
 pub(crate) fn to_quote(text: &str) -> String {
     let lowercase = text.to_ascii_lowercase();
     let find_title = || {

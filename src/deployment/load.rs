@@ -1,4 +1,5 @@
-//! Makes the HTTP requests of a run from templates, or from what a command has printed. It knows neither their times nor their nodes.
+//! Makes the HTTP requests of a run from templates, or from what a command has printed.
+//! It knows neither their times nor their nodes.
 
 use std::sync::LazyLock;
 
@@ -30,7 +31,8 @@ impl Clients {
         self.headers.values().any(|value| value.has(variable))
     }
 
-    /// Completes the requests that a scenario lists. They may be written by hand, or saved before a header had `$ID`.
+    /// Completes the requests that a scenario lists.
+    /// They may be written by hand, or saved before a header had `$ID`.
     pub(crate) fn complete_listed(&self, requests: &mut [HttpRequest]) {
         let taken = IndexSet::from_iter(requests.iter().filter_map(|request| request.id.clone()));
         let mut free = (0..).map(|index| RequestId::Load(index).to_string()).filter(|id| !taken.contains(id));
@@ -45,7 +47,8 @@ impl Clients {
         }
     }
 
-    /// Returns the first `count` requests of `send` for a seed. Each template comes once before any is drawn, so that a short load has all.
+    /// Returns the first `count` requests of `send` for a seed.
+    /// Each template comes once before any is drawn, so that a short load has all.
     pub(crate) fn draw_requests(&self, seed: u64, count: usize) -> Vec<HttpRequest> {
         let mut stream = Key::new(seed, "send").stream();
         let key_count = self.key_count();
@@ -122,7 +125,8 @@ impl Clients {
         }
     }
 
-    /// Checks a request that a command has printed, and gives it a type, a body of text, and an id if it needs one.
+    /// Checks a request that a command has printed, and gives it a type, a body of text, and an id if it
+    /// needs one.
     pub(crate) fn complete_request(
         &self,
         fields: &IndexMap<String, &RawValue>,
@@ -165,7 +169,8 @@ impl Clients {
     }
 }
 
-/// Returns whether a request that a command has printed is a write with an id, of the type `of` or of any type.
+/// Returns whether a request that a command has printed is a write with an id, of the type `of` or of any
+/// type.
 pub(crate) fn has_written_id(request: &str, of: Option<&str>) -> bool {
     let fields: serde_json::Value = serde_json::from_str(request).unwrap_or_default();
     fields["id"].as_str().is_some_and(|id| !id.is_empty())
@@ -193,7 +198,8 @@ impl Deployment {
         self.checks.iter().filter(|(_, check)| check.request().is_some_and(is_sent)).collect()
     }
 
-    /// Returns a final request as a client gets it. The built-in client is told how to read the pages for a check.
+    /// Returns a final request as a client gets it.
+    /// The built-in client is told how to read the pages for a check.
     pub(crate) fn to_sent_form(&self, json: String) -> String {
         let Some(mut request) = HttpRequest::from_json(&json) else { return json };
         let readers = self.list_readers(&request);
@@ -216,7 +222,8 @@ impl Deployment {
         has_several_types && listings.len() > 1 && listings.iter().any(|check| check.of().is_none())
     }
 
-    /// Returns the requests whose responses the checks read, except for those that `finals` has. That list is JSON.
+    /// Returns the requests whose responses the checks read, except for those that `finals` has.
+    /// That list is JSON.
     pub(crate) fn list_missing_reads(&self, finals: &[&str]) -> Vec<HttpRequest> {
         let listed = Vec::from_iter(finals.iter().filter_map(|json| HttpRequest::from_json(json)));
         let mut missing: Vec<HttpRequest> = Vec::new();

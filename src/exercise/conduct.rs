@@ -1,6 +1,7 @@
 //! What the nodes of the exercise did, collected from the lines that they received and printed.
 //!
-//! The exercise leaves the messages between nodes open. So a message carries a value if its body has that number anywhere.
+//! The exercise leaves the messages between nodes open.
+//! So a message carries a value if its body has that number anywhere.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -14,10 +15,12 @@ use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
 
-/// Maximum number of arrivals, and of sends, that are kept for one value on one node. Only a storm of messages exceeds it.
+/// Maximum number of arrivals, and of sends, that are kept for one value on one node.
+/// Only a storm of messages exceeds it.
 const MAX_COPIES: usize = 100;
 
-/// Time after which a read must list a value that has arrived. A node with threads may handle its inputs in another order.
+/// Time after which a read must list a value that has arrived.
+/// A node with threads may handle its inputs in another order.
 const TIME_TO_STORE: Span = Span::from_secs(1);
 
 /// A message in which a node has passed a value on.
@@ -81,7 +84,8 @@ pub(crate) struct Conduct {
     pub(super) requests: Vec<Request>,
     /// The first response to `init`.
     pub(super) init_response: Option<Value>,
-    /// The types of messages that have gone to a node from which their value had not come. Other types are acknowledgements.
+    /// The types of messages that have gone to a node from which their value had not come.
+    /// Other types are acknowledgements.
     forwarding_types: BTreeSet<String>,
 }
 
@@ -93,7 +97,8 @@ impl Conduct {
         VALUES.filter(misses_a_node).count()
     }
 
-    /// Pairs the requests of a type with the questions from which they were made, and returns those with a result.
+    /// Pairs the requests of a type with the questions from which they were made, and returns those with a
+    /// result.
     pub(super) fn pair_results<Q>(
         &self,
         request_type: &str,
@@ -177,7 +182,8 @@ fn find_values(body: &Value) -> BTreeSet<u32> {
     numbers.filter(|number| VALUES.contains(number)).collect()
 }
 
-/// The log of a run that collects its [`Conduct`]. An observer would not do: it does not see what a node sends to itself.
+/// The log of a run that collects its [`Conduct`].
+/// An observer would not do: it does not see what a node sends to itself.
 #[derive(Debug, Default)]
 pub(crate) struct ConductLog(Mutex<Conduct>);
 

@@ -1,6 +1,7 @@
 //! Checks responses to `calc_fanout` against the formula of the task, P(miss) = (1 - K/(N-1))^R.
 //!
-//! The text does not say whether the target is for a given node or for all. One reading must fit all responses.
+//! The text does not say whether the target is for a given node or for all.
+//! One reading must fit all responses.
 
 use serde_json::{Value, json};
 

@@ -105,7 +105,8 @@ impl Judge<'_> {
         let peers: BTreeSet<NodeId> = round.iter().map(|send| send.receiver).collect();
         let avoidable = self.list_avoidable_peers(node, handling);
 
-        // A node can get a value from several peers before it forwards it. Any of them may count as the sender.
+        // A node can get a value from several peers before it forwards it.
+        // Any of them may count as the sender.
         let sources = handling.early_sources();
         let includes_sender =
             sources.iter().all(|source| source.is_some_and(|sender| peers.contains(&sender)));
@@ -114,7 +115,8 @@ impl Judge<'_> {
         let left_out = if self.has_rounds && self.relays { sources.iter().flatten().count() } else { 0 };
         let min_count = fanout.saturating_sub(left_out).min(candidate_count);
         let is_due = handling.first_arrival + MAX_FORWARDING_DELAY <= self.trial.end();
-        // A round that repeats values has no single sender. With too few peers, it can pass for the first round.
+        // A round that repeats values has no single sender.
+        // With too few peers, it can pass for the first round.
         let may_be_repeat = repeats && (self.has_rounds || candidate_count < fanout);
 
         let source = format_source(sources[0]);

@@ -22,7 +22,8 @@ const STANDARD_ERRORS: f64 = 5.5;
 /// Number of extreme trials that are allowed for in addition. The standard error misses very rare outcomes.
 const EXTREME_TRIALS: f64 = 8.0;
 
-/// Minimum expected number of trials in a mean. With fewer, a node may have had none, and may report anything.
+/// Minimum expected number of trials in a mean.
+/// With fewer, a node may have had none, and may report anything.
 const MIN_SAMPLE: f64 = 20.0;
 
 /// The errors of figures that are rounded as in the example of the text.

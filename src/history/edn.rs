@@ -1,8 +1,9 @@
-//! Converts EDN, as Clojure prints it, to JSON: the same history then gives the same values in both notations.
+//! Converts EDN, as Clojure prints it, to JSON: the same history then gives the same values in both
+//! notations.
 //!
-//! Keywords, symbols and characters become strings, lists and sets become arrays, and tags are dropped. Numbers keep all their digits.
-//! No library is used: `edn-rs` is deprecated, and `clojure-reader` 0.7 has no limit on nesting, refuses the escapes `\u`, `\f` and `\b`,
-//! and needs crates for big numbers to read `7N`.
+//! Keywords, symbols and characters become strings, lists and sets become arrays, and tags are dropped.
+//! Numbers keep all their digits. No library is used: `edn-rs` is deprecated, and `clojure-reader` 0.7 has no
+//! limit on nesting, refuses the escapes `\u`, `\f` and `\b`, and needs crates for big numbers to read `7N`.
 
 use std::borrow::Cow;
 
@@ -116,7 +117,8 @@ impl<'a> EdnReader<'a> {
             let (key_offset, key_start) = (self.offset, json.len());
             self.convert_form(json, depth + 1)?;
             if !json[key_start..].starts_with('"') {
-                // The key as it was written. Its JSON would be escaped again at each level of nesting, and double in length.
+                // The key as it was written.
+                // Its JSON would be escaped again at each level of nesting, and double in length.
                 json.truncate(key_start);
                 push_string(&self.text[key_offset..self.offset], json);
             }
@@ -131,7 +133,8 @@ impl<'a> EdnReader<'a> {
         Ok(())
     }
 
-    /// Converts a form that begins with `#`: a set, a symbolic value such as `##Inf`, a var, a pattern, an object, or a tagged form.
+    /// Converts a form that begins with `#`: a set, a symbolic value such as `##Inf`, a var, a pattern, an
+    /// object, or a tagged form.
     fn convert_dispatch(&mut self, json: &mut String, depth: usize) -> Result<(), EdnError> {
         if self.rest().starts_with("##") || self.rest().starts_with("#'") {
             push_string(self.take_word(), json);
@@ -172,7 +175,8 @@ impl<'a> EdnReader<'a> {
         &self.text[start..self.offset]
     }
 
-    /// Takes a form such as `#"\d+"`, whose escapes are not those of strings, and returns the text between its delimiters.
+    /// Takes a form such as `#"\d+"`, whose escapes are not those of strings, and returns the text between
+    /// its delimiters.
     fn take_verbatim(&mut self, close: char) -> Result<&'a str, EdnError> {
         let (rest, mut is_escaped) = (&self.rest()[2..], false);
         let is_end = |c: char| {

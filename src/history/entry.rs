@@ -1,4 +1,5 @@
-//! An entry of a history: an invocation, a completion, or a whole operation. It has the keys of Jepsen and those of the plain form.
+//! An entry of a history: an invocation, a completion, or a whole operation.
+//! It has the keys of Jepsen and those of the plain form.
 //!
 //! An entry records which of its keys have been read, so that all others can be named as ignored.
 
@@ -162,7 +163,8 @@ impl<'a> Entry<'a> {
         Some(self.to_value(&format!("[{},{to}]", from.unwrap_or("null")), function))
     }
 
-    /// Returns the response of an operation that is ok. It is in the field `first`, or else in the other one of `value` and `result`.
+    /// Returns the response of an operation that is ok.
+    /// It is in the field `first`, or else in the other one of `value` and `result`.
     pub(super) fn response(&self, function: &str, first: Field) -> Option<Box<str>> {
         if UPDATES.contains(&function) {
             self.read(Field::Result, |json| (json == "true" || to_name(json) == "ok").then_some(()));
@@ -179,7 +181,8 @@ impl<'a> Entry<'a> {
         Some(self.to_value(response, function))
     }
 
-    /// Returns the JSON that the judges get: whole numbers are integers, and the steps of a transaction have our names.
+    /// Returns the JSON that the judges get: whole numbers are integers, and the steps of a transaction have
+    /// our names.
     fn to_value(&self, json: &str, function: &str) -> Box<str> {
         let json = normalize_numbers(json);
         if function == "txn"
@@ -194,7 +197,8 @@ impl<'a> Entry<'a> {
         json.into()
     }
 
-    /// Returns the outcome of a whole operation that states none, if its `error` or its `result` shows that it is not ok.
+    /// Returns the outcome of a whole operation that states none, if its `error` or its `result` shows that
+    /// it is not ok.
     pub(super) fn implied_type(&self, function: &str) -> Result<Option<EntryType>, String> {
         if self.error().is_some() {
             return Ok(Some(EntryType::Info));
@@ -260,7 +264,8 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// Returns a string without its quotes, and any other value as JSON. Some converters leave the colon of a keyword in the string.
+/// Returns a string without its quotes, and any other value as JSON.
+/// Some converters leave the colon of a keyword in the string.
 pub(super) fn to_name(json: &str) -> Cow<'_, str> {
     match json.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
         Some(name) if name.contains('\\') => {

@@ -1,5 +1,5 @@
-//! Judges a history with the judge of a workload. The files in `judging/` have what a recorded history needs besides: a run knows its
-//! initial state and has final reads, but a file may begin and end anywhere.
+//! Judges a history with the judge of a workload. The files in `judging/` have what a recorded history needs
+//! besides: a run knows its initial state and has final reads, but a file may begin and end anywhere.
 
 use rumormill_core::internal::Remark;
 
@@ -55,13 +55,15 @@ pub(crate) struct Settings {
     pub(crate) transactions: TxnConfig,
     /// The value of each register before the first write.
     pub(crate) initial: Option<Value>,
-    /// Whether a transaction fails if it reads a value that the history does not write, and the last read of each process is final.
+    /// Whether a transaction fails if it reads a value that the history does not write, and the last read of
+    /// each process is final.
     pub(crate) is_strict: bool,
 }
 
 /// The result for a history.
 pub(crate) struct Judgement {
-    /// Only its verdict, problems, evidence and warnings are meaningful. Operations have their numbers in the history.
+    /// Only its verdict, problems, evidence and warnings are meaningful.
+    /// Operations have their numbers in the history.
     pub(crate) summary: Summary,
     /// Remarks on the verdict, one sentence each.
     pub(crate) notes: Vec<String>,

@@ -1,4 +1,5 @@
-//! Finds the entries in Jepsen's log and in its `history.txt`. A line has the process, the type, the function, the value and any error:
+//! Finds the entries in Jepsen's log and in its `history.txt`.
+//! A line has the process, the type, the function, the value and any error:
 //!
 //! ```text
 //! INFO  jepsen.util - 3   :ok     :cas    [1 4]
@@ -44,7 +45,8 @@ pub(super) fn read(text: &str, names: Names<'_>, pairing: &mut Pairing) -> Resul
     Ok(())
 }
 
-/// Splits the message of a line, if it begins with a process and a keyword. After the name of a logger, the process is enough.
+/// Splits the message of a line, if it begins with a process and a keyword.
+/// After the name of a logger, the process is enough.
 fn split_columns(line: &str) -> Option<Columns<'_>> {
     let after_logger = LOGGERS.iter().find_map(|logger| Some(line.split_once(logger)?.1));
     let (mut process, mut rest) = split_word(after_logger.unwrap_or(line));

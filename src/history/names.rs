@@ -1,4 +1,5 @@
-//! The names of keys, outcomes and operations that a history may use, and the user's own names for them. Case never matters.
+//! The names of keys, outcomes and operations that a history may use, and the user's own names for them.
+//! Case never matters.
 
 use std::fmt;
 use std::str::FromStr;

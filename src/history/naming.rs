@@ -4,14 +4,15 @@ use super::{Naming, Operation};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
 
-/// Numbers of processes and nodes are kept if they are below this. Pages have a table with a row for each number.
+/// Numbers of processes and nodes are kept if they are below this.
+/// Pages have a table with a row for each number.
 const MAX_KEPT_NUMBER: u32 = 100_000;
 
 /// The node of an operation that names none, until it gets a number.
 pub(super) const NO_NODE: NodeId = NodeId(u32::MAX);
 
-/// Replaces the indices into `processes` and `nodes` by numbers: those of the file, if all names are numbers or like "n1". An operation
-/// without a node gets one that stands for its process.
+/// Replaces the indices into `processes` and `nodes` by numbers: those of the file, if all names are numbers
+/// or like "n1". An operation without a node gets one that stands for its process.
 pub(super) fn assign_numbers(
     operations: &mut [Operation],
     processes: Vec<String>,

@@ -13,7 +13,8 @@ pub(super) const ATTOS_PER_SECOND: Attos = ATTOS_PER_NANO * 1_000_000_000;
 /// The greatest number up to which a float holds each integer.
 const MAX_EXACT_FLOAT: f64 = (1_u64 << 53) as f64;
 
-/// Parses a number of `unit`s, which is a nanosecond or more, or a date with its time. Integers are exact, even nanoseconds since 1970.
+/// Parses a number of `unit`s, which is a nanosecond or more, or a date with its time.
+/// Integers are exact, even nanoseconds since 1970.
 pub(super) fn parse_time(text: &str, unit: Attos) -> Option<Attos> {
     if let Ok(whole) = text.parse::<i128>() {
         return Some(whole.saturating_mul(unit));
@@ -42,7 +43,8 @@ fn parse_timestamp(text: &str) -> Option<Attos> {
     Some((i128::from(seconds) - 60 * offset_minutes) * ATTOS_PER_SECOND + i128::from(attos))
 }
 
-/// Writes each whole number in a JSON text as an integer. Many programs print 1 as `1.0`, or only some of their numbers.
+/// Writes each whole number in a JSON text as an integer.
+/// Many programs print 1 as `1.0`, or only some of their numbers.
 pub(crate) fn normalize_numbers(json: &str) -> Cow<'_, str> {
     let (bytes, mut normalized) = (json.as_bytes(), String::new());
     let (mut offset, mut copied, mut is_in_string) = (0, 0, false);

@@ -1,13 +1,15 @@
 //! Puts the invocations and completions of a history in order, and gives them times that never go back.
 //!
-//! As in Jepsen, indices decide. Without them times do, so that the logs of several clients can be joined, and without times the file does.
+//! As in Jepsen, indices decide.
+//! Without them times do, so that the logs of several clients can be joined, and without times the file does.
 
 use super::numbers::{ATTOS_PER_NANO, Attos};
 use super::{Clock, HistoryError, Operation, Place};
 use crate::base::time::{Span, Time};
 use crate::workload::{HistoryIndex, Outcome};
 
-/// Minimum mean time between events, in nanoseconds. Smaller times are counters, or have another unit, and are not shown.
+/// Minimum mean time between events, in nanoseconds.
+/// Smaller times are counters, or have another unit, and are not shown.
 const MIN_MEAN_GAP_NANOS: Attos = 1_000;
 
 /// An invocation or a completion.
@@ -25,7 +27,8 @@ pub(super) enum Side {
     End,
 }
 
-/// Sorts the events by their times if these go back, and may decide. Returns a sentence on what has decided in that case.
+/// Sorts the events by their times if these go back, and may decide.
+/// Returns a sentence on what has decided in that case.
 pub(super) fn resolve_disorder(
     events: &mut [Event],
     operations: &[Operation],
@@ -66,7 +69,8 @@ fn find_flaw_of_times(events: &[Event], operation_count: usize) -> Option<String
     (has_overlap && !has_durations).then(|| "each completion repeats the time of its invocation".to_owned())
 }
 
-/// Sets the positions and the times of the operations, and sorts and numbers them by their invocations. Also returns the last time.
+/// Sets the positions and the times of the operations, and sorts and numbers them by their invocations.
+/// Also returns the last time.
 pub(super) fn put_in_order(
     operations: &mut [Operation],
     events: &[Event],
@@ -121,8 +125,9 @@ pub(super) fn put_in_order(
     Ok((clock, now))
 }
 
-/// Sorts by time. Operations that touch at an instant overlap, since a coarse clock hides their order. Only one client can keep its own
-/// order at an instant: that of two clients would order an operation of one before an operation of the other.
+/// Sorts by time. Operations that touch at an instant overlap, since a coarse clock hides their order. Only
+/// one client can keep its own order at an instant: that of two clients would order an operation of one
+/// before an operation of the other.
 pub(super) fn sort_by_time(events: &mut [Event], operations: &[Operation]) {
     events.sort_by_key(|event| (event.time, event.operation, event.side));
     for instant in events.chunk_by_mut(|a, b| a.time == b.time).filter(|instant| instant.len() > 1) {

@@ -178,7 +178,8 @@ impl Pairing {
         self.add_details(number, entry).map(|()| number)
     }
 
-    /// Takes what both the invocation and the completion may say about an operation. The node of the completion is the one that answered.
+    /// Takes what both the invocation and the completion may say about an operation.
+    /// The node of the completion is the one that answered.
     fn add_details(&mut self, number: usize, entry: &Entry<'_>) -> Result<(), String> {
         let operation = &mut self.operations[number];
         if let Some(key) = entry.get(Field::Key) {
@@ -217,7 +218,8 @@ impl Pairing {
         let (function, is_whole) = (&*operation.function, operation.places[0] == Some(place));
         let is_denied = is_whole && entry_type == EntryType::Ok && entry.is_denied(function);
         let entry_type = if is_denied { EntryType::Fail } else { entry_type };
-        // A completion may repeat its argument. Only if it is ok do its values matter, and only if it is not does its error.
+        // A completion may repeat its argument.
+        // Only if it is ok do its values matter, and only if it is not does its error.
         let unneeded: &[Field] = match entry_type {
             EntryType::Ok if entry.has_empty_error() => &[Field::Error],
             EntryType::Ok => &[],
@@ -313,7 +315,8 @@ impl Pairing {
         ))
     }
 
-    /// Returns a warning if a read has no value, or an error if the values of all reads may be under an unknown key.
+    /// Returns a warning if a read has no value, or an error if the values of all reads may be under an
+    /// unknown key.
     fn check_values_of_reads(&self) -> Result<Option<String>, HistoryError> {
         let Some((place, keys)) = &self.first_read_without_value else { return Ok(None) };
         if self.has_read_with_value || keys.is_empty() {

@@ -1,4 +1,5 @@
-//! Translates the operations of a history into the requests and responses of a workload. The functions and values are Jepsen's.
+//! Translates the operations of a history into the requests and responses of a workload.
+//! The functions and values are Jepsen's.
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -36,7 +37,8 @@ pub(super) struct Call<'a> {
 
 /// A workload whose histories can be read.
 pub(super) trait Recorded: Workload {
-    /// Returns whether the values of these operations are pairs of a key and a value, as Jepsen's independent keys are.
+    /// Returns whether the values of these operations are pairs of a key and a value, as Jepsen's independent
+    /// keys are.
     fn has_pairs(_operations: &[Operation]) -> bool {
         false
     }
@@ -236,7 +238,8 @@ pub(super) fn describe_possible_keys(operations: &[Operation]) -> Option<&'stati
     )
 }
 
-/// Returns whether all updates and all results of reads are pairs, and the second part of each such result is as expected.
+/// Returns whether all updates and all results of reads are pairs, and the second part of each such result is
+/// as expected.
 fn are_all_pairs(operations: &[Operation], is_result: fn(&str) -> bool) -> bool {
     operations.iter().all(|operation| match is_read(operation) {
         true => result_of(operation)
@@ -355,7 +358,8 @@ impl<S: Store> Recorded for Txn<S> {
     }
 }
 
-/// Returns whether the operations on a set have keys. Without keys, elements may be pairs, and a read may return two of them.
+/// Returns whether the operations on a set have keys.
+/// Without keys, elements may be pairs, and a read may return two of them.
 fn has_keyed_sets(operations: &[Operation]) -> bool {
     operations.iter().any(names_key_of_read)
         && are_all_pairs(operations, |value| value == "null" || value.starts_with('['))

@@ -1,6 +1,7 @@
 //! Refuses a history that is too large, before it is unpacked into memory and parsed.
 //!
-//! Operations are counted from braces and a few words. That is no parser: a text that it does not understand is left to the real one.
+//! Operations are counted from braces and a few words.
+//! That is no parser: a text that it does not understand is left to the real one.
 
 use std::io::Read;
 
@@ -18,7 +19,8 @@ pub(super) fn describe_operation_limit() -> String {
     format!("a history has at most {} operations; split it by key", format_thousands(MAX_OPERATIONS as u64))
 }
 
-/// Reads a text in constant memory, and returns an error as soon as it exceeds a limit. Errors of `text` are left to the next reader.
+/// Reads a text in constant memory, and returns an error as soon as it exceeds a limit.
+/// Errors of `text` are left to the next reader.
 pub(crate) fn check_size(mut text: impl Read, renames: &[Rename]) -> Result<(), HistoryError> {
     let (mut chunk, mut tally, mut total) = (vec![0; CHUNK_BYTES], Tally::default(), 0);
     let mut is_counted = !Names(renames).has_name_for_invoke();
@@ -50,7 +52,8 @@ struct Tally {
     is_in_comment: bool,
     /// The last eight letters of the current word, in lower case.
     word: u64,
-    /// For the depths 0 to 2: how many maps have been closed there, and how often each of the two words has occurred.
+    /// For the depths 0 to 2: how many maps have been closed there, and how often each of the two words has
+    /// occurred.
     maps: [usize; 3],
     invocations: [usize; 3],
     nemesis_entries: [usize; 3],
@@ -90,7 +93,8 @@ impl Tally {
         }
     }
 
-    /// Returns how many operations there are at least. Each invocation is one, and has at most one other entry.
+    /// Returns how many operations there are at least.
+    /// Each invocation is one, and has at most one other entry.
     fn count_operations(&self) -> usize {
         // The operations of a log are outside of maps.
         if self.invocations[0] > 0 {

@@ -1,5 +1,5 @@
-//! Finds the entries of a text in EDN or JSON: in one vector, which may be in a map, or one after the other. It holds only one entry in
-//! memory at a time.
+//! Finds the entries of a text in EDN or JSON: in one vector, which may be in a map, or one after the other.
+//! It holds only one entry in memory at a time.
 
 use std::ops::Range;
 
@@ -117,7 +117,8 @@ fn find_entries(
     }
 }
 
-/// Returns the keys of the map at `offset`, and where their values are. Returns `None` unless the text ends after that map.
+/// Returns the keys of the map at `offset`, and where their values are.
+/// Returns `None` unless the text ends after that map.
 fn split_single_map(text: &str, offset: usize) -> Option<Vec<(String, Range<usize>)>> {
     let map = Some(&text[offset..]).filter(|map| map.starts_with('{'))?;
     if detect_notation(map) == Notation::Json {
@@ -152,7 +153,8 @@ struct EntryParser<'a> {
 }
 
 impl EntryParser<'_> {
-    /// Passes each entry from `start` on to `visit`, with its offset. Returns the place of the last line if it is cut off.
+    /// Passes each entry from `start` on to `visit`, with its offset.
+    /// Returns the place of the last line if it is cut off.
     fn for_each(
         &mut self,
         start: usize,
@@ -224,7 +226,8 @@ impl EntryParser<'_> {
     }
 }
 
-/// Returns whether the rest of a file is one line with a map that is not closed, as a program leaves it that is killed while it writes.
+/// Returns whether the rest of a file is one line with a map that is not closed, as a program leaves it that
+/// is killed while it writes.
 fn is_cut_line(rest: &str) -> bool {
     !rest.trim_end().contains('\n') && rest.matches('{').count() > rest.matches('}').count()
 }

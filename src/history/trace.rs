@@ -115,7 +115,8 @@ impl OperationCollector {
         };
     }
 
-    /// A trace does not mark the final requests. They are the reads at its end that go to different nodes at the same time.
+    /// A trace does not mark the final requests.
+    /// They are the reads at its end that go to different nodes at the same time.
     fn mark_final_reads(&mut self) {
         let Some(last) = self.operations.last().map(|(_, (operation, _))| operation.invoked.at) else {
             return;

@@ -81,7 +81,8 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
     Ok(graph)
 }
 
-/// Returns whether a cell is the first part of a name such as `(0, 1)`, as networkx writes the nodes of a grid.
+/// Returns whether a cell is the first part of a name such as `(0, 1)`, as networkx writes the nodes of a
+/// grid.
 fn has_open_bracket(cell: &str) -> bool {
     cell.matches(['(', '[']).count() > cell.matches([')', ']']).count()
 }
@@ -92,7 +93,8 @@ fn are_alike(a: &str, b: &str) -> bool {
     a == b || (stem_a == stem_b && stem_a != a && stem_b != b)
 }
 
-/// Returns whether one of the two node cells of a row is like a node in another row. Copies of the row do not count.
+/// Returns whether one of the two node cells of a row is like a node in another row.
+/// Copies of the row do not count.
 fn has_known_node(row: &Row, columns: [usize; 2], rows: &[Row]) -> bool {
     let ends = columns.map(|column| row.cell(column));
     let mut others = rows.iter().filter(|other| other.cells != row.cells);
@@ -113,7 +115,8 @@ fn is_row_of_units(row: &Row, ends: [&str; 2]) -> bool {
     ends.into_iter().all(is_blank) && !row.cells.iter().any(|cell| is_quantity(cell))
 }
 
-/// Finds the line of a name among numbered nodes, such as `n1x` or `Total`, or of a decimal number among names.
+/// Finds the line of a name among numbered nodes, such as `n1x` or `Total`, or of a decimal number among
+/// names.
 fn find_misspelt_node(graph: &Graph) -> Option<(usize, &'static str)> {
     let numbered = graph.nodes.keys().filter(|id| node_number(id).is_some()).count();
     let has_words = !graph.nodes.keys().all(|id| is_quantity(id));
@@ -138,7 +141,8 @@ fn describe_similar_names(graph: &Graph) -> Option<Message> {
     })
 }
 
-/// Removes what spellings of a name differ in: case, spaces, a final period, wide letters, and how accents are encoded.
+/// Removes what spellings of a name differ in: case, spaces, a final period, wide letters, and how accents
+/// are encoded.
 fn blur(name: &str) -> String {
     let mut blurred = String::new();
     for c in name.trim_end_matches('.').chars().filter(|c| !c.is_whitespace()) {
@@ -269,8 +273,8 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// Counts the titles and the heading of a table whose nodes have names. They differ from links in that they have no latency, and that
-/// none of their cells is like a node further down.
+/// Counts the titles and the heading of a table whose nodes have names. They differ from links in that they
+/// have no latency, and that none of their cells is like a node further down.
 fn count_rows_above_names(rows: &[Row]) -> usize {
     let has_latency =
         |row: &Row| row.dictionary.is_some() || row.cells.len() == 3 && is_quantity(row.cell(2));

@@ -1,4 +1,5 @@
-//! Reads GML, as networkx, igraph, Gephi, yEd and the Internet Topology Zoo write it: keys with numbers, strings or lists as values.
+//! Reads GML, as networkx, igraph, Gephi, yEd and the Internet Topology Zoo write it: keys with numbers,
+//! strings or lists as values.
 
 use quick_xml::escape::unescape;
 

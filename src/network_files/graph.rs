@@ -56,7 +56,8 @@ pub(super) fn take_attribute(attributes: &mut Attributes, names: &[&str]) -> Opt
 }
 
 impl Graph {
-    /// Adds an entry of the file's list of nodes. Its attributes have its `id`, and perhaps a `label` or a `name`.
+    /// Adds an entry of the file's list of nodes.
+    /// Its attributes have its `id`, and perhaps a `label` or a `name`.
     pub(super) fn add_listed_node(
         &mut self,
         mut attributes: Attributes,
@@ -117,7 +118,8 @@ impl Graph {
     }
 }
 
-/// Parses a node that is written as `n3` or as `3`. Some programs write whole numbers as `3.0` or as `3.0e+00`.
+/// Parses a node that is written as `n3` or as `3`.
+/// Some programs write whole numbers as `3.0` or as `3.0e+00`.
 pub(super) fn node_number(label: &str) -> Option<u64> {
     let digits = label.strip_prefix(['n', 'N']).unwrap_or(label);
     if digits.bytes().all(|byte| byte.is_ascii_digit()) {

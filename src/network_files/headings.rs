@@ -133,7 +133,8 @@ pub(super) enum UnitWord {
     Doubtful,
 }
 
-/// Returns the distinct units of time in a heading such as `latency_us` or `RTT (ms)`. A doubtful one is returned only if it is alone.
+/// Returns the distinct units of time in a heading such as `latency_us` or `RTT (ms)`.
+/// A doubtful one is returned only if it is alone.
 pub(super) fn find_units(heading: &str) -> Vec<UnitWord> {
     let (words, mut units, mut has_doubt) = (words(heading), Vec::new(), false);
     for (index, word) in words.iter().enumerate() {
@@ -148,7 +149,8 @@ pub(super) fn find_units(heading: &str) -> Vec<UnitWord> {
                     .concat()
                     .contains(&previous)
             });
-        // "Every 5 seconds" is a duration, and the short units are also parts of `us-east`, `Mbit/s` and `node's`.
+        // "Every 5 seconds" is a duration, and the short units are also parts of `us-east`, `Mbit/s` and
+        // `node's`.
         let is_duration = previous.is_some_and(|number| {
             number.bytes().all(|byte| byte.is_ascii_digit())
                 && heading.to_lowercase().contains(&format!("{number} {word}"))

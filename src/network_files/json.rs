@@ -10,7 +10,8 @@ use crate::scenario::document::Document;
 /// Keys under which a matrix that is a list of lists has the names of its columns.
 const LABEL_KEYS: [&str; 6] = ["columns", "regions", "names", "labels", "nodes", "locations"];
 
-/// Parses JSON, which may have comments and trailing commas as a scenario may, and the `NaN` that Python writes for a missing number.
+/// Parses JSON, which may have comments and trailing commas as a scenario may, and the `NaN` that Python
+/// writes for a missing number.
 pub(super) fn parse(text: &str) -> Result<Value, Message> {
     serde_json::from_str(text).or_else(|error| {
         let document = Document::parse(
@@ -37,7 +38,8 @@ fn to_cell(value: &Value) -> Option<String> {
     }
 }
 
-/// Returns the plain fields of an object. Cytoscape has them under `data`, and graphology some under `attributes`.
+/// Returns the plain fields of an object.
+/// Cytoscape has them under `data`, and graphology some under `attributes`.
 fn to_attributes(value: &Value) -> Attributes {
     let fields =
         [value, &value["data"], &value["attributes"]].into_iter().filter_map(Value::as_object).flatten();
@@ -90,7 +92,8 @@ pub(super) fn read_graph(root: &Value) -> Result<Graph, Message> {
     graph.finish()
 }
 
-/// Reads a matrix as a graph with an edge for each cell. The matrix may be nested in objects that have other data, too.
+/// Reads a matrix as a graph with an edge for each cell.
+/// The matrix may be nested in objects that have other data, too.
 pub(super) fn read_matrix(root: &Value) -> Result<Graph, Message> {
     let mut found = Vec::new();
     find_matrices(root, "", &mut found);
@@ -148,7 +151,8 @@ fn read_nested_objects(rows: &Map<String, Value>) -> Option<Graph> {
     (2 * time_count > graph.edges.len()).then_some(graph)
 }
 
-/// Reads `{ "regions": ["eu", "us"], "matrix": [[0, 75], [75, 0]] }`. pandas has the names of the rows in `index`.
+/// Reads `{ "regions": ["eu", "us"], "matrix": [[0, 75], [75, 0]] }`. pandas has the names of the rows in
+/// `index`.
 fn read_labelled_lists(fields: &Map<String, Value>) -> Option<Graph> {
     let labels =
         |key: &str| fields.get(key)?.as_array()?.iter().map(Value::as_str).collect::<Option<Vec<_>>>();

@@ -1,4 +1,5 @@
-//! Finds the column of a graph that has the latencies, and parses its numbers with their units and decimal signs.
+//! Finds the column of a graph that has the latencies, and parses its numbers with their units and decimal
+//! signs.
 
 use serde::Deserialize;
 
@@ -188,7 +189,8 @@ fn is_separator(c: char) -> bool {
     ".,'’ \u{a0}\u{202f}".contains(c)
 }
 
-/// Returns the decimal sign of a number, unless it has none, or the sign may also mark thousands, as in `1,234`.
+/// Returns the decimal sign of a number, unless it has none, or the sign may also mark thousands, as in
+/// `1,234`.
 fn certain_decimal_sign(number: &str) -> Option<char> {
     let offset = number.rfind([',', '.'])?;
     let (whole, sign, decimals) =
@@ -230,7 +232,8 @@ pub(super) fn is_time(cell: &str) -> bool {
     is_quantity(cell) || is_missing(cell)
 }
 
-/// Returns the unit of time that a heading or a title states, or an error if it may state one, or states several.
+/// Returns the unit of time that a heading or a title states, or an error if it may state one, or states
+/// several.
 pub(super) fn read_unit(heading: &str) -> Result<Option<Unit>, Message> {
     let text = match headings::find_units(heading)[..] {
         [] => return Ok(None),

@@ -19,7 +19,8 @@ use crate::scenario::links::Links;
 pub(crate) enum NodeCount {
     /// Nothing: the graph decides.
     Open,
-    /// A number that was written without this graph in mind. A graph that has its own set of nodes replaces it.
+    /// A number that was written without this graph in mind.
+    /// A graph that has its own set of nodes replaces it.
     Replaceable(u32),
     Fixed(u32),
 }
@@ -77,7 +78,8 @@ pub(crate) fn read(text: &str, count: NodeCount, choice: &LatencyChoice) -> Resu
     Ok(Network { node_count, names, links: to_links(links), notes, guess })
 }
 
-/// Keeps the numbers of nodes that are n0, n1 and so on. Other numbers are sorted, and names keep the order of the file.
+/// Keeps the numbers of nodes that are n0, n1 and so on.
+/// Other numbers are sorted, and names keep the order of the file.
 fn number_nodes(graph: &Graph, count: NodeCount) -> Result<Numbering, Message> {
     let labels = graph.labels();
     let numbers: Option<Vec<u64>> = labels.iter().map(|label| node_number(label)).collect();

@@ -83,7 +83,8 @@ impl Matrix {
         self.places.values().map(String::as_str).collect()
     }
 
-    /// Returns the places that become regions if the scenario names none, and a note for each sum or average that is left out.
+    /// Returns the places that become regions if the scenario names none, and a note for each sum or average
+    /// that is left out.
     pub(crate) fn choose_places(&self) -> Result<(Vec<&str>, Vec<Message>), Message> {
         let (mut chosen, mut notes) = (Vec::new(), Vec::new());
         for (index, name) in self.places().into_iter().enumerate() {
@@ -131,7 +132,8 @@ impl Matrix {
     }
 }
 
-/// Returns the code in a label such as "Africa (Cape Town) af-south-1", or else the label. cloudping labels only its rows in that way.
+/// Returns the code in a label such as "Africa (Cape Town) af-south-1", or else the label. cloudping labels
+/// only its rows in that way.
 fn to_place_name(label: &str) -> &str {
     let is_code = |word: &&str| word.matches('-').count() > 1 && word.ends_with(|c: char| c.is_ascii_digit());
     label.split(|c: char| c.is_whitespace() || "()".contains(c)).find(is_code).unwrap_or(label)
@@ -231,7 +233,8 @@ fn column_names<'a>(heading: &'a Row, data: &[&Row]) -> Vec<&'a str> {
     heading.cells[usize::from(!has_no_corner)..].iter().map(without_unit).collect()
 }
 
-/// Returns a heading for the times, from what the rows above them say: a title, the corner, the headings or a row of units.
+/// Returns a heading for the times, from what the rows above them say: a title, the corner, the headings or a
+/// row of units.
 fn describe_times(above: &[Row]) -> Result<String, Message> {
     let mut unit = None;
     for row in above {

@@ -1,4 +1,5 @@
-//! Reads Pajek's format: `*Vertices` with a count, lines with an id and a label, then `*Edges` or `*Arcs` with two ids and a weight.
+//! Reads Pajek's format: `*Vertices` with a count, lines with an id and a label, then `*Edges` or `*Arcs`
+//! with two ids and a weight.
 
 use super::Message;
 use super::graph::Graph;

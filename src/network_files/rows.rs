@@ -1,7 +1,8 @@
-//! Splits a table into rows and cells, as people, scripts and spreadsheets save it. It does not know what the cells mean.
+//! Splits a table into rows and cells, as people, scripts and spreadsheets save it.
+//! It does not know what the cells mean.
 //!
-//! Cells are separated by commas, semicolons, tabs, bars or spaces, and may be quoted. Comments, empty rows and empty columns at the
-//! left are removed.
+//! Cells are separated by commas, semicolons, tabs, bars or spaces, and may be quoted.
+//! Comments, empty rows and empty columns at the left are removed.
 
 use csv_core::{ReadFieldResult, ReaderBuilder};
 
@@ -9,7 +10,8 @@ use super::graph::Attributes;
 use super::latencies::is_quantity;
 use super::{LineCounter, Message, Unit};
 
-/// The delimiters apart from spaces. Of two that are equally frequent, the later one applies: commas are also decimal signs.
+/// The delimiters apart from spaces.
+/// Of two that are equally frequent, the later one applies: commas are also decimal signs.
 const DELIMITERS: [char; 4] = [',', '|', ';', '\t'];
 
 /// Number of lines from which the delimiter is inferred.
@@ -93,7 +95,8 @@ pub(super) fn split(text: &str) -> Table {
     Table { rows, last_comment: split_line(last_comment, delimiter), delimiter }
 }
 
-/// Returns whether a line begins with `#`, `%` or a fence of Markdown, but not with a spreadsheet error such as `#REF!`.
+/// Returns whether a line begins with `#`, `%` or a fence of Markdown, but not with a spreadsheet error such
+/// as `#REF!`.
 fn is_comment(line: &str) -> bool {
     let line = line.trim_start_matches(' ');
     (line.starts_with(['#', '%']) || line.starts_with("```"))

@@ -1,4 +1,5 @@
-//! Reads GraphML, and Gephi's GEXF. Both declare attributes by an id, and list nodes and edges with values for them.
+//! Reads GraphML, and Gephi's GEXF.
+//! Both declare attributes by an id, and list nodes and edges with values for them.
 //!
 //! The parser neither reads other files nor expands entities that a file defines.
 
@@ -26,7 +27,8 @@ struct Parser {
     /// The number of open elements.
     depth: usize,
     has_graph: bool,
-    /// The names of the attributes, by what they belong to, and by their ids. Only GEXF has separate ids for nodes and edges.
+    /// The names of the attributes, by what they belong to, and by their ids.
+    /// Only GEXF has separate ids for nodes and edges.
     names: IndexMap<(String, String), String>,
     /// In GEXF, what the attributes that are being declared belong to: "node" or "edge".
     class: String,

@@ -10,7 +10,8 @@ use super::flows::Flows;
 use super::flows::steps::Steps;
 use super::transfers::Transfers;
 
-/// Number of rows that the diagram of a service may have, even if the caller offers fewer. Two attempts at a transaction need about 30.
+/// Number of rows that the diagram of a service may have, even if the caller offers fewer.
+/// Two attempts at a transaction need about 30.
 const SERVICE_ROWS: usize = 60;
 /// Maximum number of rows that the packets of clients add to the diagram of any other system.
 const MAX_CLIENT_ROWS: usize = 6;

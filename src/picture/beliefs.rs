@@ -1,7 +1,9 @@
-//! What the nodes believe about each member over time: a row for each member that was ever suspected, removed or down.
+//! What the nodes believe about each member over time: a row for each member that was ever suspected, removed
+//! or down.
 //!
-//! The colour of a row shows how many nodes suspect the member or have removed it. A grey bar shows when the member was really down. So a false
-//! alarm is colour without grey, and a late detection is grey without colour.
+//! The colour of a row shows how many nodes suspect the member or have removed it. A grey bar shows when the
+//! member was really down. So a false alarm is colour without grey, and a late detection is grey without
+//! colour.
 
 use std::fmt::Write as _;
 
@@ -84,7 +86,8 @@ impl BeliefTracker {
     }
 }
 
-/// Replays the membership events. Returns for each member, by node index, how the counts of beliefs about it changed over time.
+/// Replays the membership events.
+/// Returns for each member, by node index, how the counts of beliefs about it changed over time.
 fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
     let nodes = view.members.id_count() as usize;
     let beliefs = (0..nodes).map(|_| IndexMap::default()).collect();
@@ -113,7 +116,8 @@ fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
     tracker.counts
 }
 
-/// Returns the periods in which members were suspected or removed, in order of time for each member. Periods may have zero length.
+/// Returns the periods in which members were suspected or removed, in order of time for each member.
+/// Periods may have zero length.
 pub(super) fn belief_periods(view: &RunView<'_>) -> Vec<Period> {
     let mut periods = Vec::new();
     for (node, history) in (0..).map(NodeId).zip(count_beliefs(view)) {
@@ -130,7 +134,8 @@ pub(super) fn belief_periods(view: &RunView<'_>) -> Vec<Period> {
     periods
 }
 
-/// Horizontal bars as (top, left, right). A long run has thousands of changes within the width of one bar, so bars that touch are merged.
+/// Horizontal bars as (top, left, right).
+/// A long run has thousands of changes within the width of one bar, so bars that touch are merged.
 #[derive(Default)]
 struct Bars(Vec<(u32, u32, u32)>);
 
@@ -159,7 +164,8 @@ impl Bars {
     }
 }
 
-/// Draws a timeline for each member that was suspected, removed or down. Returns `None` if the run has no membership events.
+/// Draws a timeline for each member that was suspected, removed or down.
+/// Returns `None` if the run has no membership events.
 pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     if view.run.beliefs.is_empty() {
         return None;
@@ -217,7 +223,8 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     let mut paths = vec![("suspected", suspected.as_str()), ("down", down.as_str())];
     paths.extend(REMOVED_CLASSES.into_iter().zip(removed.iter().map(String::as_str)));
     drawing.paths(HEADER_HEIGHT, height, &paths);
-    // A false removal adds a cross for each node that adopts it. With many crosses, labels would be unreadable.
+    // A false removal adds a cross for each node that adopts it.
+    // With many crosses, labels would be unreadable.
     let has_labels = crosses.len() <= MAX_LABELLED_CROSSES;
     for (x, y, tooltip, label) in crosses {
         drawing.cross(x, y, &tooltip);

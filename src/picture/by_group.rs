@@ -1,7 +1,8 @@
-//! A chart of how up to date each group of nodes is: the share of the *due* values that its nodes have, over time.
-//! A value is due once a grace period has passed since its acknowledgement.
+//! A chart of how up to date each group of nodes is: the share of the *due* values that its nodes have, over
+//! time. A value is due once a grace period has passed since its acknowledgement.
 //!
-//! The groups are the regions, or else the sides of the longest partition. The moment at which all nodes have caught up is marked.
+//! The groups are the regions, or else the sides of the longest partition.
+//! The moment at which all nodes have caught up is marked.
 
 use std::fmt::Write as _;
 
@@ -21,7 +22,8 @@ pub(super) const HEIGHT: u32 = 140;
 const CURVE_POINTS: u64 = 400;
 /// CSS classes of the curves. The fifth and later groups share the last class, and get no label.
 const CLASSES: [&str; 5] = ["first", "second", "third", "fourth", "each"];
-/// Maximum number of sides of a partition for one curve per side. With more, as in a ring, one curve shows all nodes.
+/// Maximum number of sides of a partition for one curve per side.
+/// With more, as in a ring, one curve shows all nodes.
 const MAX_PARTITION_GROUPS: u32 = 6;
 
 /// The replication progress of a group of nodes: a region, or one side of a partition.
@@ -34,7 +36,8 @@ struct GroupCurve {
     expected: Vec<(Time, i64)>,
 }
 
-/// Returns the name and the nodes of each group: the regions, or else the sides of the longest partition, or else all nodes.
+/// Returns the name and the nodes of each group: the regions, or else the sides of the longest partition, or
+/// else all nodes.
 fn named_groups(view: &RunView<'_>) -> Vec<(String, Vec<NodeId>)> {
     let regions = &view.spread.regions;
     if !regions.is_empty() {
@@ -56,7 +59,8 @@ fn named_groups(view: &RunView<'_>) -> Vec<(String, Vec<NodeId>)> {
     if groups.len() < 2 { vec![("all nodes".to_owned(), view.members.iter().collect())] } else { groups }
 }
 
-/// Counts over time how many copies of values each group of nodes has, and should have. A value counts only after its grace period.
+/// Counts over time how many copies of values each group of nodes has, and should have.
+/// A value counts only after its grace period.
 fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
     let (mut groups, mut group_of) = (Vec::new(), vec![None; view.members.id_count() as usize]);
     for (name, nodes) in named_groups(view) {
@@ -147,7 +151,8 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
     mark_caught_up(drawing, view, top);
 }
 
-/// Marks the first moment after the faults at which no node lacks a value past its grace period. Notes copies still missing at the end.
+/// Marks the first moment after the faults at which no node lacks a value past its grace period.
+/// Notes copies still missing at the end.
 fn mark_caught_up(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let missing_replicas = &view.spread.missing;
     // Use the end of the last partition, if any, since partitions withhold more values than other faults.

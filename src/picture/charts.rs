@@ -1,4 +1,5 @@
-//! Charts of figures over many runs: distributions, dependence on a varied setting, cost against latency, and failure rates.
+//! Charts of figures over many runs: distributions, dependence on a varied setting, cost against latency, and
+//! failure rates.
 //!
 //! The functions take names and numbers, and do not know the sweep that these come from.
 
@@ -100,7 +101,8 @@ fn choose_scale(column: &Column, values: &[f64]) -> Scale {
     }
 }
 
-/// Returns the lowest and the highest finite value, or (`f64::MAX`, 0) if there is none. A negative maximum is returned as 0.
+/// Returns the lowest and the highest finite value, or (`f64::MAX`, 0) if there is none.
+/// A negative maximum is returned as 0.
 fn finite_extremes(values: &[f64]) -> (f64, f64) {
     let finite = values.iter().filter(|value| value.is_finite());
     finite.fold((f64::MAX, 0.0), |(min, max), value| (value.min(min), value.max(max)))
@@ -123,7 +125,8 @@ fn draw_x_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
 
 /// Draws a figure against two varied settings as a heat map. The darker a cell, the worse its median run.
 ///
-/// A cell shows the median, the worst value, and the spread over the seeds. It gets a frame if `misses_limit` holds for its worst value.
+/// A cell shows the median, the worst value, and the spread over the seeds.
+/// It gets a frame if `misses_limit` holds for its worst value.
 pub(super) fn heat_map(
     column: &Column,
     [x_key, y_key]: [&str; 2],
@@ -195,7 +198,8 @@ struct SpreadBars {
 }
 
 impl SpreadBars {
-    /// Adds a bar that spans `left..left + width`. Infinite values, from runs that never finish, are drawn at its right end.
+    /// Adds a bar that spans `left..left + width`.
+    /// Infinite values, from runs that never finish, are drawn at its right end.
     fn add(&mut self, values: &SeedValues, scale: &Scale, left: u32, width: u32) {
         let x = |value: f64| left + scale.position(value, width);
         _ = write!(self.tracks, "M{left} 5h{width}");
@@ -226,7 +230,8 @@ impl CostPoint {
     }
 }
 
-/// Returns the indices of the (cost, latency) pairs on the Pareto front, the cheapest first. Each is faster than all cheaper pairs.
+/// Returns the indices of the (cost, latency) pairs on the Pareto front, the cheapest first.
+/// Each is faster than all cheaper pairs.
 fn pareto_front(points: &[(f64, f64)]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..points.len()).filter(|index| points[*index].1.is_finite()).collect();
     order.cold_sort_by(|a, b| {
@@ -242,7 +247,8 @@ fn pareto_front(points: &[(f64, f64)]) -> Vec<usize> {
     order
 }
 
-/// Draws latency against cost. Each point has a line from its median latency to its worst latency, and error bars for both medians.
+/// Draws latency against cost.
+/// Each point has a line from its median latency to its worst latency, and error bars for both medians.
 pub(super) fn cost_chart(
     cost_column: &Column,
     latency_column: &Column,
@@ -292,7 +298,8 @@ pub(super) fn cost_chart(
             false => drawing.cross(*x, *y, &tooltip),
         }
     }
-    // Label the cheapest choice first, then the rest of the front, then all others. Labels without room are left out.
+    // Label the cheapest choice first, then the rest of the front, then all others.
+    // Labels without room are left out.
     let mut order: Vec<usize> = (0..points.len()).collect();
     order.cold_sort_by_key(|index| (!points[*index].is_cheapest, !front.contains(index)));
     for index in order {

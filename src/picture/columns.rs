@@ -1,4 +1,5 @@
-//! Compact encoding of tables for HTML pages: columns of bytes, compressed with Deflate and written as Base64.
+//! Compact encoding of tables for HTML pages: columns of bytes, compressed with Deflate and written as
+//! Base64.
 
 use std::io::Write as _;
 

@@ -1,7 +1,7 @@
 //! The data that the scripts in `script/` draw on a run's page.
 //!
-//! It has three parts: `run` is [`PageData`] as JSON; `columns` and `bodies` are the tables of `tables.rs`, packed by `columns.rs`.
-//! `src/picture/page-data.md` describes every key and column.
+//! It has three parts: `run` is [`PageData`] as JSON; `columns` and `bodies` are the tables of `tables.rs`,
+//! packed by `columns.rs`. `src/picture/page-data.md` describes every key and column.
 
 use serde::Serialize;
 
@@ -23,7 +23,8 @@ use rumormill_core::internal::{StateComparison, label_of};
 
 /// The version of the data format.
 const FORMAT: u32 = 2;
-/// Maximum number of a partition's groups that the page gets. A ring partition can have hundreds, too many to show.
+/// Maximum number of a partition's groups that the page gets.
+/// A ring partition can have hundreds, too many to show.
 const MAX_GROUPS: u32 = 16;
 /// Number of initial messages from which the median latency is estimated.
 const LATENCY_SAMPLE: usize = 4_000;
@@ -49,11 +50,13 @@ struct PageData<'a> {
     faults: Vec<FaultData>,
     /// The regions of the cluster or the sides of its longest partition, each with its name.
     areas: Vec<(String, NodeRanges)>,
-    /// How long a value may take to spread after its acknowledgement. After that, the page marks nodes that still lack it.
+    /// How long a value may take to spread after its acknowledgement.
+    /// After that, the page marks nodes that still lack it.
     grace: u64,
     median_latency: u64,
     max_latency: u64,
-    /// Pairs of a time and the probability that the run still fails if all random choices from that time on are drawn again.
+    /// Pairs of a time and the probability that the run still fails if all random choices from that time on
+    /// are drawn again.
     why: Vec<(u64, f64)>,
     moments: Vec<MomentData<'a>>,
     failure: Option<FailureData<'a>>,
@@ -132,7 +135,8 @@ impl TimeUnit {
         span.as_nanos() / self.0
     }
 
-    /// Returns `until - from`. Both times are rounded first, so that the page gets exactly `until` when it adds the result to `from`.
+    /// Returns `until - from`.
+    /// Both times are rounded first, so that the page gets exactly `until` when it adds the result to `from`.
     pub(super) fn between(self, from: Time, until: Time) -> u64 {
         self.time(until).saturating_sub(self.time(from))
     }

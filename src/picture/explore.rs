@@ -1,4 +1,5 @@
-//! The section about an exploration: for each number of deviations the number of runs, the failures, and the time taken.
+//! The section about an exploration: for each number of deviations the number of runs, the failures, and the
+//! time taken.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -17,7 +18,8 @@ const ROW_HEIGHT: u32 = 20;
 
 /// Returns a section for an HTML page, with a chart and a table.
 ///
-/// `durations` maps a number of deviations to the time that its runs took. Levels that finished before a resume have no entry.
+/// `durations` maps a number of deviations to the time that its runs took.
+/// Levels that finished before a resume have no entry.
 pub fn section(results: &ExploreResults, durations: &BTreeMap<u32, Duration>) -> String {
     let mut section = format!(
         "<section id=\"explored\">\n<h2>All runs, by number of deviations</h2>\n<p class=\"answer\">{}</p>\n\

@@ -1,4 +1,5 @@
-//! Where and when a run failed, and the drawings that explain it. Both come from the evidence for the worst problem.
+//! Where and when a run failed, and the drawings that explain it.
+//! Both come from the evidence for the worst problem.
 
 use rumormill_core::internal::{Focus, ProblemKind, Selection};
 
@@ -27,7 +28,8 @@ pub(super) struct Failure {
     pub(super) at: Time,
     /// When the first cited or followed operation began.
     pub(super) since: Time,
-    /// The node that sent the wrong answer, or else the offending one. `None` for a problem of the whole cluster.
+    /// The node that sent the wrong answer, or else the offending one.
+    /// `None` for a problem of the whole cluster.
     pub(super) node: Option<NodeId>,
     /// The index in [`Recording::operations`] of the request whose outcome is wrong.
     pub(super) operation: Option<usize>,
@@ -119,7 +121,8 @@ pub(super) fn explain(
 /// Returns the picture of the proof. That of a check is its sentence.
 pub(super) fn explain_proof(run: &Recording, report: Option<&ReportSummary>) -> Option<Explanation> {
     let report = report.filter(|report| report.verdict != Verdict::Pass && !is_check(report))?;
-    // A command is blamed on the node that it last talked to, but this picture would show it on the node that it was assigned to.
+    // A command is blamed on the node that it last talked to, but this picture would show it on the node that
+    // it was assigned to.
     let argument = report.evidence().filter(|evidence| match &evidence.operations[..] {
         [only] => evidence.nodes.first().is_none_or(|node| *node == only.node),
         _ => true,

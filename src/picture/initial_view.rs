@@ -96,7 +96,8 @@ fn around_evidence(failure: &Failure, end: Time) -> TimeRange {
     TimeRange::new(from, (failure.at + Span::from_nanos(lead / 2)).min(end))
 }
 
-/// Returns the acknowledged values with their indices, the slowest first. Values that never reached all nodes count as the slowest.
+/// Returns the acknowledged values with their indices, the slowest first.
+/// Values that never reached all nodes count as the slowest.
 pub(super) fn slowest_first<'a>(view: &RunView<'a>) -> Vec<(usize, &'a ValueSpread)> {
     let mut values: Vec<_> = view.spread.values.iter().enumerate().collect();
     values.retain(|(_, value)| value.acknowledged.is_some() && !value.is_forgiven);
@@ -104,7 +105,8 @@ pub(super) fn slowest_first<'a>(view: &RunView<'a>) -> Vec<(usize, &'a ValueSpre
     values
 }
 
-/// Returns the end of the time range to show: the last activity plus 1/16, or the end of the run if that would cut off 1/8 or less.
+/// Returns the end of the time range to show: the last activity plus 1/16, or the end of the run if that
+/// would cut off 1/8 or less.
 fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
     let run = view.run;
     let is_lost =

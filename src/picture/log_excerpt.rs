@@ -21,7 +21,8 @@ pub(super) struct LogExcerpt<'a> {
 }
 
 impl<'a> LogExcerpt<'a> {
-    /// Selects the lines around `focus`. Up to a quarter of the room is for later lines, and more if there are few earlier ones.
+    /// Selects the lines around `focus`.
+    /// Up to a quarter of the room is for later lines, and more if there are few earlier ones.
     pub(super) fn around(run: &'a Recording, focus: Time) -> LogExcerpt<'a> {
         let logs = run.logs.as_slice();
         let split = logs.partition_point(|line| line.at <= focus);

@@ -58,7 +58,8 @@ pub struct RunView<'a> {
     pub spread: &'a Spread,
     /// The time range to show.
     pub stretch: TimeRange,
-    /// Pairs `(time, p)`: the run still fails with probability `p` if all random choices after `time` are redrawn. Empty if not computed.
+    /// Pairs `(time, p)`: the run still fails with probability `p` if all random choices after `time` are
+    /// redrawn. Empty if not computed.
     pub why: &'a [(Time, f64)],
 }
 

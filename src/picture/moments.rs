@@ -1,4 +1,5 @@
-//! The key moments of a run, to which its page links: the ends of the longest faults, and the times at which the cluster did worst.
+//! The key moments of a run, to which its page links: the ends of the longest faults, and the times at which
+//! the cluster did worst.
 
 use std::cmp::Reverse;
 
@@ -48,7 +49,8 @@ fn just_before(until: Time, from: Time) -> Time {
     Time::from_nanos(until.as_nanos().saturating_sub(1_000)).max(from)
 }
 
-/// Returns up to two moments: the peak in the number of nodes that lack overdue values, and the time from which no node lacks any.
+/// Returns up to two moments: the peak in the number of nodes that lack overdue values, and the time from
+/// which no node lacks any.
 fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let counts = stale_counts(periods);
     let Some((time, count)) = counts.iter().max_by_key(|(time, count)| (*count, Reverse(*time))) else {
@@ -63,8 +65,8 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     moments
 }
 
-/// Returns up to two moments. The worst false alarm: the most nodes have removed a member that is alive. The first detection: half of
-/// the nodes have removed a member that is down.
+/// Returns up to two moments. The worst false alarm: the most nodes have removed a member that is alive.
+/// The first detection: half of the nodes have removed a member that is down.
 fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let removals = || periods.iter().filter(|period| period.kind == PeriodKind::Removed);
     let outages = periods.iter().copied().filter(|period| period.kind == PeriodKind::Down);
@@ -88,7 +90,8 @@ fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     false_alarm.into_iter().chain(detection).collect()
 }
 
-/// Returns up to two moments: the end of the first request with an unknown outcome, and the end of the slowest request.
+/// Returns up to two moments: the end of the first request with an unknown outcome, and the end of the
+/// slowest request.
 fn request_moments(view: &RunView<'_>) -> Vec<Moment> {
     let operations = || view.run.operations.iter();
     let latency = |op: &&Operation| op.ended.map_or(Span::ZERO, |ended| ended.since(op.asked));

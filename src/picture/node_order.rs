@@ -43,7 +43,8 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
     nodes
 }
 
-/// Returns the nodes of a system by their distance from its clients. `None` if clients ask all nodes, or those behind them are all peers.
+/// Returns the nodes of a system by their distance from its clients.
+/// `None` if clients ask all nodes, or those behind them are all peers.
 fn find_tiers(run: &Recording, members: &Members) -> Option<Vec<Vec<NodeId>>> {
     if !run.timeline.has_clients() {
         return None;
@@ -81,7 +82,8 @@ pub(super) struct Network {
 }
 
 impl Network {
-    /// Returns the topology if the messages of the run follow it. Every scenario has a topology, but many protocols ignore it.
+    /// Returns the topology if the messages of the run follow it.
+    /// Every scenario has a topology, but many protocols ignore it.
     pub(super) fn in_use(
         view: &RunView<'_>,
         subject: Subject,
@@ -168,7 +170,8 @@ pub(super) enum Shape {
 /// Minimum number of nodes that are drawn as a grid. Smaller grids are drawn as a circle.
 const MIN_GRID_NODES: u32 = 6;
 
-/// Returns the shape of a tree or a grid. Returns `None` if the cluster has regions, because it is then drawn by region.
+/// Returns the shape of a tree or a grid.
+/// Returns `None` if the cluster has regions, because it is then drawn by region.
 fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
     let count = view.members.id_count();
     // Each row is `growth` times as long as the row above it.
@@ -200,7 +203,8 @@ const MAX_UNDIVIDED_NODES: u32 = 12;
 /// Maximum number of areas for a partition. A partition with more groups is drawn as one area.
 const MAX_AREAS: usize = 6;
 
-/// Returns the areas of the cluster: its regions, or else the groups of the longest partition. Only regions have names.
+/// Returns the areas of the cluster: its regions, or else the groups of the longest partition.
+/// Only regions have names.
 pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let members = view.members;
     let members_where = |contains: &dyn Fn(NodeId) -> bool| {

@@ -1,4 +1,5 @@
-//! Overview of a whole run on one time axis: faults, the share of values that each part of the cluster has, and failed operations.
+//! Overview of a whole run on one time axis: faults, the share of values that each part of the cluster has,
+//! and failed operations.
 
 use std::fmt::Write as _;
 
@@ -46,7 +47,8 @@ pub fn overview(view: &RunView<'_>) -> Drawing {
 /// Draws a panel whose top is at the given vertical position.
 type DrawPanel = fn(&mut Drawing, &RunView<'_>, u32);
 
-/// Draws the share of values that each part of the cluster has. Values too recent to have spread are not counted.
+/// Draws the share of values that each part of the cluster has.
+/// Values too recent to have spread are not counted.
 fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let title = format!("share of the values older than {} that the nodes have", view.spread.patience);
     let top = draw_panel_title(drawing, top, &title);
@@ -134,7 +136,8 @@ fn draw_operations(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     drawing.paths(top, MARKS_HEIGHT, &paths);
 }
 
-/// Tick marks on the time axis, as an SVG path. Positions are rounded down to multiples of 20, and repeats are drawn only once.
+/// Tick marks on the time axis, as an SVG path.
+/// Positions are rounded down to multiples of 20, and repeats are drawn only once.
 #[derive(Default)]
 struct Marks {
     path: String,
@@ -152,7 +155,8 @@ impl Marks {
     }
 }
 
-/// Draws, for each time, the probability that the run still fails if it continues from there with another seed.
+/// Draws, for each time, the probability that the run still fails if it continues from there with another
+/// seed.
 fn draw_failure_curve(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let y = |share: f64| (f64::from(FAILURE_PROBABILITY_HEIGHT - 4) * (1.0 - share)) as u32 + 2;
     let path = polyline(view.why.iter().map(|(time, share)| (view.stretch.x(*time), y(*share))));

@@ -1,4 +1,5 @@
-//! HTML pages in a single file. They load nothing from the network, and text from a run can never act as markup or as a script.
+//! HTML pages in a single file.
+//! They load nothing from the network, and text from a run can never act as markup or as a script.
 
 use std::fmt::Write as _;
 
@@ -47,11 +48,12 @@ impl Page<'_> {
         self.html_with_policy("")
     }
 
-    /// Like [`html`](Page::html), with more directives for the content security policy, such as `"connect-src 'self'; "`.
+    /// Like [`html`](Page::html), with more directives for the content security policy, such as
+    /// `"connect-src 'self'; "`.
     pub(super) fn html_with_policy(&self, directives: &str) -> String {
         let Page { title, body, data, scripts, style } = self;
-        // The content security policy only allows scripts and styles with this nonce. The nonce is a hash of the content, so that the
-        // output is deterministic.
+        // The content security policy only allows scripts and styles with this nonce.
+        // The nonce is a hash of the content, so that the output is deterministic.
         let nonce = format!("{:016x}", hash_of(&(body, data)));
         let title = escaped(title);
         let mut html = format!(
@@ -74,7 +76,8 @@ impl Page<'_> {
     }
 }
 
-/// Removes indentation, blank lines and comment lines from a script. The script must not contain multi-line string literals.
+/// Removes indentation, blank lines and comment lines from a script.
+/// The script must not contain multi-line string literals.
 fn strip_comments(script: &str) -> String {
     let is_code = |line: &&str| !line.is_empty() && !line.starts_with("//");
     script.lines().map(str::trim_start).filter(is_code).map(|line| line.to_owned() + "\n").collect()

@@ -1,4 +1,5 @@
-//! The periods in which something was wrong with a node: it lagged behind, was down or paused, or others suspected or had removed it.
+//! The periods in which something was wrong with a node: it lagged behind, was down or paused, or others
+//! suspected or had removed it.
 
 use super::RunView;
 use super::beliefs::belief_periods;
@@ -81,7 +82,8 @@ pub(super) fn stale_counts(periods: &[Period]) -> Vec<(Time, i64)> {
     counts
 }
 
-/// Turns unordered (time, delta) pairs into a step function: one (time, running total) pair for each distinct time.
+/// Turns unordered (time, delta) pairs into a step function: one (time, running total) pair for each distinct
+/// time.
 pub(super) fn accumulate(steps: &mut Vec<(Time, i64)>) {
     steps.cold_sort_by_key(|(time, _)| *time);
     for index in 1..steps.len() {
@@ -101,7 +103,8 @@ pub(super) fn pauses(view: &RunView<'_>) -> Vec<Period> {
         .concat()
 }
 
-/// Returns the periods in which nodes were down. A node in `leaves` counts as down from the time at which it left.
+/// Returns the periods in which nodes were down.
+/// A node in `leaves` counts as down from the time at which it left.
 pub(super) fn downtimes(view: &RunView<'_>, leaves: &[(Time, NodeId)]) -> Vec<Period> {
     lifecycle_periods(view, PeriodKind::Down, &[Crashes, IsWiped], &[Starts], leaves)
 }
@@ -114,9 +117,11 @@ pub(super) fn leaves(view: &RunView<'_>) -> Vec<(Time, NodeId)> {
     leaves.filter(|op| op.outcome == Outcome::Ok).map(|op| (op.asked, op.node)).collect()
 }
 
-/// Returns the periods from an event in `begins` to the node's next event in `ends`, or to the end of the run.
+/// Returns the periods from an event in `begins` to the node's next event in `ends`, or to the end of the
+/// run.
 ///
-/// A node in `leaves` gets a last period from the time at which it left, unless a period is still open. Each node's periods are in order.
+/// A node in `leaves` gets a last period from the time at which it left, unless a period is still open.
+/// Each node's periods are in order.
 fn lifecycle_periods(
     view: &RunView<'_>,
     kind: PeriodKind,

@@ -1,6 +1,8 @@
-//! The picture of what proves a failure: an order for linearizability, a cycle for transactions, and otherwise the cited operations.
+//! The picture of what proves a failure: an order for linearizability, a cycle for transactions, and
+//! otherwise the cited operations.
 //!
-//! It only draws the [`Evidence`] of a judge. Each operation has a row of its own, and no line of text is wider than a phone.
+//! It only draws the [`Evidence`] of a judge.
+//! Each operation has a row of its own, and no line of text is wider than a phone.
 
 use rumormill_core::internal::wrap_row;
 

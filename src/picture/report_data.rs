@@ -1,4 +1,5 @@
-//! The part of the report that is embedded as JSON in a run's page. Scripts read figures from it, so that they agree with the terminal.
+//! The part of the report that is embedded as JSON in a run's page.
+//! Scripts read figures from it, so that they agree with the terminal.
 
 use serde::Serialize;
 use serde_json::Value as Json;

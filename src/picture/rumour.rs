@@ -1,4 +1,5 @@
-//! Charts for the epidemic model: the spread of a rumour per round, and the necessary fanout for different cluster sizes.
+//! Charts for the epidemic model: the spread of a rumour per round, and the necessary fanout for different
+//! cluster sizes.
 
 use std::fmt::Write as _;
 
@@ -13,8 +14,8 @@ const HEIGHT: u32 = 260;
 const LEFT: u32 = 600;
 const RIGHT: u32 = 9_700;
 
-/// Draws the mean share of informed nodes and the probability that all nodes are informed, for each round. Adds the results of the
-/// simulated trials, if any.
+/// Draws the mean share of informed nodes and the probability that all nodes are informed, for each round.
+/// Adds the results of the simulated trials, if any.
 pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing {
     let p99_round = rounds.iter().position(|round| round.p_not_all <= 0.01);
     let sentence = match (p99_round, rounds.last()) {
@@ -45,7 +46,8 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     drawing.paths(top, HEIGHT, &[("worst", &all_informed), ("median", &informed)]);
     if let Some(middle) = rounds.get(rounds.len() / 2) {
         let label_x = x(rounds.len() as u32 / 2) + 80;
-        // Both curves rise, so there is room above and left of the upper curve, and below and right of the lower curve.
+        // Both curves rise, so there is room above and left of the upper curve, and below and right of the
+        // lower curve.
         let baseline = top + y(middle.share_informed).saturating_sub(2);
         drawing.text(label_x - 240, baseline, Anchor::End, "name first", "share of informed nodes");
         let baseline = top + y(1.0 - middle.p_not_all) + 16;
@@ -94,7 +96,8 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
     for curve in curves {
         for &(nodes, fanout) in &curve.fanouts {
             (min_nodes, max_nodes) = (min_nodes.min(nodes as f64), max_nodes.max(nodes as f64));
-            // The formula can ask for thousands of peers. Leave it out of the y range, so that the other curves stay readable.
+            // The formula can ask for thousands of peers.
+            // Leave it out of the y range, so that the other curves stay readable.
             if curve.name != FORMULA_SERIES {
                 max_fanout = max_fanout.max(fanout);
             }

@@ -44,7 +44,8 @@ pub struct RunDescription<'a> {
     pub topology_seed: Option<u64>,
     /// The value that is selected when the page opens, as JSON.
     pub value: Option<&'a str>,
-    /// Text that the command prints. The page shows a short text above the drawings, and a long text below them.
+    /// Text that the command prints.
+    /// The page shows a short text above the drawings, and a long text below them.
     pub note: &'a str,
     /// Extra HTML that the page shows between the drawings and the footer.
     pub above: &'a str,
@@ -117,7 +118,8 @@ fn render_page<'a>(
     }
     let version = env!("CARGO_PKG_VERSION");
     _ = write!(body, "{SHORTCUTS}<p class=\"quiet\">Made by rumormill {version}.</p>\n</footer>\n");
-    // If no value is selected, a page of the full run opens with the slowest value, unless the run failed for another reason.
+    // If no value is selected, a page of the full run opens with the slowest value, unless the run failed for
+    // another reason.
     let slowest = slowest.first().filter(|_| view.shows_full_run() && failure.is_none());
     let initial_value = value.or(slowest.map(|(index, _)| *index));
     // The user may have asked for another time or another value.
@@ -143,7 +145,8 @@ fn detect_subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject
     if !run.beliefs.is_empty() || has_figure("false_alarms") {
         return Subject::Members;
     }
-    // Any workload's requests can contain something that looks like a value. So check the figures, or else the request types.
+    // Any workload's requests can contain something that looks like a value.
+    // So check the figures, or else the request types.
     let tracks_values = match report {
         Some(_) => has_figure("time_to_all_p50_ns"),
         None => run.functions.iter().any(|function| ["broadcast", "add"].contains(&function)),
@@ -151,7 +154,8 @@ fn detect_subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject
     if tracks_values && !run.values.is_empty() { Subject::Values } else { Subject::Requests }
 }
 
-/// Calls `draw` with a view from which all value tracking is removed, for workloads that do not broadcast values.
+/// Calls `draw` with a view from which all value tracking is removed, for workloads that do not broadcast
+/// values.
 fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -> T {
     let mut run = Cow::Borrowed(view.run);
     // Copy the recording only if there is something to remove, because it can have millions of messages.
@@ -192,7 +196,8 @@ fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
     )
 }
 
-/// Adds the drawings that explain a failure. For a system, the sequence diagram comes first, and gets most of the page.
+/// Adds the drawings that explain a failure.
+/// For a system, the sequence diagram comes first, and gets most of the page.
 fn add_explanations(
     body: &mut String,
     run: &Recording,
@@ -217,7 +222,8 @@ fn add_explanations(
 
 /// Width of an SVG file, in pixels.
 const FILE_WIDTH: u32 = 960;
-/// Width of the SVG file of a failure, in pixels. It has room for two drawings side by side, and fits a README without being scaled down.
+/// Width of the SVG file of a failure, in pixels.
+/// It has room for two drawings side by side, and fits a README without being scaled down.
 const FAILURE_FILE_WIDTH: u32 = 820;
 
 /// Returns one drawing for an SVG file: the explanation of a failure, or else the overview and the messages.
@@ -312,7 +318,8 @@ fn lanes_caption(view: &RunView<'_>) -> String {
     legend.join("; ")
 }
 
-/// Adds the page header: the summary sentence, the scenario, the replay command, the problems and a short note.
+/// Adds the page header: the summary sentence, the scenario, the replay command, the problems and a short
+/// note.
 fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
     let RunDescription { name, subject, told: report, note, .. } = *about;
     // A test is named after its workload and its protocol, which may have the same name: "echo-echo".
@@ -383,8 +390,9 @@ const MAX_LINE_CHARS: usize = 400;
 /// Maximum number of problems on the page.
 const MAX_PAGE_PROBLEMS: usize = 100;
 
-/// Adds the missed bounds, warnings, notes and problems. The page's heading names the first problem, so problems are listed only if
-/// there are several, and collapsed. A problem about a value links to the history of that value.
+/// Adds the missed bounds, warnings, notes and problems. The page's heading names the first problem, so
+/// problems are listed only if there are several, and collapsed. A problem about a value links to the history
+/// of that value.
 fn add_problems(body: &mut String, report: &ReportSummary) {
     let list_item = |ReportedProblem { text, value, .. }: &ReportedProblem| {
         let text = escaped(&truncate_chars(text, MAX_LINE_CHARS));
@@ -395,7 +403,8 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
     };
     let mut items: String =
         report.unmet_beyond_verdict().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
-    // Most warnings say why a pass would prove little. Above a failure, they would only push its explanation down.
+    // Most warnings say why a pass would prove little.
+    // Above a failure, they would only push its explanation down.
     let open_count = if report.verdict == Verdict::Fail { 0 } else { report.warnings.len() };
     let (open, folded) = report.warnings.split_at(open_count);
     let to_warning = |text: &String| format!("<li class=\"warn\">{}</li>\n", escaped(text));
@@ -449,7 +458,8 @@ const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>reque
 const BELIEFS_LEGEND: &str = r#"<p class="key"><span><i class="lost"></i>suspected by some nodes</span><span><i class="cut"></i>removed: the darker, the more nodes</span><span><i class="down"></i>really down</span></p>
 "#;
 
-/// Adds a table of the ten values that spread most slowly. `slowest` lists values with their indices in the recording, slowest first.
+/// Adds a table of the ten values that spread most slowly.
+/// `slowest` lists values with their indices in the recording, slowest first.
 fn add_slow_values(body: &mut String, view: &RunView<'_>, slowest: &[(usize, &ValueSpread)]) {
     let count = slowest.len();
     if count < 2 {

@@ -26,7 +26,8 @@ impl Scale {
         Scale { min: (min - margin).max(0.0), max: max + margin, is_log: false }
     }
 
-    /// Creates a logarithmic scale that covers both numbers. It is extended to round numbers: 1, 2 or 5 times a power of ten.
+    /// Creates a logarithmic scale that covers both numbers.
+    /// It is extended to round numbers: 1, 2 or 5 times a power of ten.
     pub fn log(min: f64, max: f64) -> Scale {
         let min = if min > 0.0 { min } else { 1.0 };
         let max = max.max(min * 1.000_001);
@@ -35,7 +36,8 @@ impl Scale {
         Scale { min: lower, max: upper, is_log: true }
     }
 
-    /// Returns the position of a number on an axis of this length. Numbers outside the scale are moved to its ends.
+    /// Returns the position of a number on an axis of this length.
+    /// Numbers outside the scale are moved to its ends.
     pub fn position(&self, number: f64, length: u32) -> u32 {
         let share = match self.is_log {
             true => libm::log10(number.max(self.min) / self.min) / libm::log10(self.max / self.min),

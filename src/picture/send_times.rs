@@ -1,7 +1,8 @@
 //! Compact encoding of the times at which messages were sent.
 //!
-//! Most messages are sent while their sender handles an input. So the sending time is stored as the number of inputs that the sender has
-//! handled since then. The page (`script/recording.js`) counts the same inputs to decode the time.
+//! Most messages are sent while their sender handles an input. So the sending time is stored as the number of
+//! inputs that the sender has handled since then. The page (`script/recording.js`) counts the same inputs to
+//! decode the time.
 
 use super::columns::Columns;
 use super::data::TimeUnit;
@@ -28,7 +29,8 @@ impl InputTimes {
         }
     }
 
-    /// Returns the position of `time` among the node's inputs, counted backwards: 1 is the latest input. Returns 0 if no input has this time.
+    /// Returns the position of `time` among the node's inputs, counted backwards: 1 is the latest input.
+    /// Returns 0 if no input has this time.
     fn inputs_back(&mut self, node: NodeId, time: u64) -> u64 {
         let times = self.times_mut(node);
         times.binary_search(&time).map_or(0, |index| (times.len() - index) as u64)
@@ -55,7 +57,8 @@ fn non_message_inputs(run: &Recording, unit: TimeUnit) -> Vec<(u64, NodeId)> {
     inputs
 }
 
-/// Encodes the sending time of each message as [`InputTimes::inputs_back`] of its sender, counted when the message arrives.
+/// Encodes the sending time of each message as [`InputTimes::inputs_back`] of its sender, counted when the
+/// message arrives.
 ///
 /// The second list has the latencies of the messages whose sending time matches no input.
 fn encode(run: &Recording, inputs: &[(u64, NodeId)], unit: TimeUnit) -> (Vec<u64>, Vec<u64>) {

@@ -5,7 +5,8 @@ use crate::base::text::format_count;
 use crate::report::ReportSummary;
 use crate::report::sentence::{describe_faults, describe_verdict, format_cause};
 
-/// Returns the report's summary sentence. A trace may lack the report or its sentence; the sentence is then built from the recording.
+/// Returns the report's summary sentence.
+/// A trace may lack the report or its sentence; the sentence is then built from the recording.
 pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> String {
     if let Some(report) = report.filter(|report| !report.sentence.is_empty()) {
         return report.sentence.clone();

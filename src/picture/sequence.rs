@@ -1,6 +1,8 @@
-//! The sequence diagram of a failure as SVG: the same rows as in the terminal, evenly spaced, each with its time.
+//! The sequence diagram of a failure as SVG: the same rows as in the terminal, evenly spaced, each with its
+//! time.
 //!
-//! This module only draws. The rows are selected by `watch::selection` in the core, so it also works for traces.
+//! This module only draws.
+//! The rows are selected by `watch::selection` in the core, so it also works for traces.
 
 use std::fmt::Write as _;
 
@@ -21,7 +23,8 @@ const HEADER_HEIGHT: u32 = 18;
 /// Space beside the outer lanes, in horizontal units.
 const SIDE: u32 = 600;
 
-/// The parts of a diagram. They are collected first, because texts must cover lines, and lines the backgrounds of rows.
+/// The parts of a diagram.
+/// They are collected first, because texts must cover lines, and lines the backgrounds of rows.
 #[derive(Default)]
 struct Parts {
     lanes: String,
@@ -48,7 +51,8 @@ struct Text {
 
 /// Draws the events that explain a failure.
 ///
-/// Behind each row is a `<rect class="row" data-at="NANOSECONDS">`. That of the wrong outcome also has the class "offending".
+/// Behind each row is a `<rect class="row" data-at="NANOSECONDS">`. That of the wrong outcome also has the
+/// class "offending".
 pub(super) fn draw_sequence(selection: &Selection) -> Drawing {
     let Selection { lanes, names, rows, omitted, .. } = selection;
     let mut drawing = Drawing::default();
@@ -145,7 +149,8 @@ impl Parts {
     }
 
     fn add_arrow(&mut self, [from, to]: [u32; 2], y: u32, is_dropped: bool) {
-        // Heads from both sides must not cover each other, and that of a dropped message stays clear of the receiver.
+        // Heads from both sides must not cover each other, and that of a dropped message stays clear of the
+        // receiver.
         let [short, whole] = [400, 60].map(|gap| if from < to { to - gap } else { to + gap });
         let (end, path, class, symbol) = match (is_dropped, from < to) {
             (true, _) => (short, &mut self.dropped, "bad", '✕'),

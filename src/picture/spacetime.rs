@@ -1,7 +1,7 @@
 //! Space-time diagram: a horizontal line (lane) for each node, and the messages between them.
 //!
-//! Messages are drawn only if they are few enough to tell them apart. Nodes are sorted by the groups of the longest partition, so the partition
-//! appears as a gap without messages.
+//! Messages are drawn only if they are few enough to tell them apart. Nodes are sorted by the groups of the
+//! longest partition, so the partition appears as a gap without messages.
 
 use std::fmt::Write as _;
 
@@ -79,7 +79,8 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
     drawing
 }
 
-/// Returns a path with a horizontal bar for each visible period. If there are many lanes, several of them share a row.
+/// Returns a path with a horizontal bar for each visible period.
+/// If there are many lanes, several of them share a row.
 fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String {
     let row_count = if lanes.count() > MAX_VISIBLE_LANES { SHARED_ROWS } else { lanes.count() };
     let mut bars_by_row = vec![Vec::new(); row_count as usize];
@@ -104,7 +105,8 @@ fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String 
     path
 }
 
-/// Draws the lanes, with bars for the periods in which a node was down, was paused, or lacked values that it should have had.
+/// Draws the lanes, with bars for the periods in which a node was down, was paused, or lacked values that it
+/// should have had.
 fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
     let stale = period_bars(view, lanes, &stale_periods(view));
     let paused = period_bars(view, lanes, &pauses(view));
@@ -183,7 +185,8 @@ fn partition_lines(view: &RunView<'_>, lanes: &Lanes) -> String {
         let is_split = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
         let borders: Vec<usize> =
             (1..lanes.order.len()).filter(|lane| is_split(&lanes.order[lane - 1..=*lane])).collect();
-        // The lanes are sorted by the longest partition. The groups of another one may interleave, which would need too many lines.
+        // The lanes are sorted by the longest partition.
+        // The groups of another one may interleave, which would need too many lines.
         if borders.len() <= 4 {
             for lane in borders {
                 _ = write!(path, "M{left} {}H{right}", lane as u32 * lanes.pitch / 100);

@@ -1,7 +1,8 @@
 //! SVG drawings that are as wide as their page, while text, lines and dots keep their size.
 //!
-//! Horizontal positions are in units of [`WIDTH`]; vertical positions are in pixels. Colours are CSS classes from `svg/drawing.css`. Labels that
-//! would overlap are left out: in files by `fit`, and in pages, whose width can change, by `labels.js`. This module does not know what it draws.
+//! Horizontal positions are in units of [`WIDTH`]; vertical positions are in pixels. Colours are CSS classes
+//! from `svg/drawing.css`. Labels that would overlap are left out: in files by `fit`, and in pages, whose
+//! width can change, by `labels.js`. This module does not know what it draws.
 
 use std::fmt::Write as _;
 
@@ -29,7 +30,8 @@ pub struct Drawing {
 enum SvgElement {
     /// Finished markup.
     Markup(String),
-    /// A dot, a cross or, if `x` is `None`, a horizontal line. Labels with the CSS class "name" must not cover it.
+    /// A dot, a cross or, if `x` is `None`, a horizontal line.
+    /// Labels with the CSS class "name" must not cover it.
     Obstacle {
         x: Option<u32>,
         y: u32,
@@ -149,8 +151,8 @@ impl Drawing {
 
     /// Draws text with its baseline at `baseline`.
     ///
-    /// If texts overlap, the CSS class decides which one stays: "large", "title" and "strong" have priority, and "quiet" has the least. A text
-    /// of the class "name" labels a dot, and may move up or down.
+    /// If texts overlap, the CSS class decides which one stays: "large", "title" and "strong" have priority,
+    /// and "quiet" has the least. A text of the class "name" labels a dot, and may move up or down.
     pub fn text(&mut self, x: u32, baseline: u32, anchor: Anchor, class: &str, text: &str) {
         let (class, text) = (class.to_owned(), text.to_owned());
         self.elements.push(SvgElement::Text(Label { x, baseline, anchor, class, text }));
@@ -203,7 +205,8 @@ impl Drawing {
         self.extend_to(top + height);
     }
 
-    /// Draws a rectangle across the drawing, with a tooltip. A click in a page goes to its time, and selects the operation with that index.
+    /// Draws a rectangle across the drawing, with a tooltip.
+    /// A click in a page goes to its time, and selects the operation with that index.
     pub(super) fn timed_row(
         &mut self,
         top: u32,
@@ -244,7 +247,8 @@ impl Drawing {
         self.extend_to(y + 4);
     }
 
-    /// Draws paths, given as `(CSS class, path data)`, in a horizontal strip. Coordinates are relative to the strip's top left corner.
+    /// Draws paths, given as `(CSS class, path data)`, in a horizontal strip.
+    /// Coordinates are relative to the strip's top left corner.
     pub fn paths(&mut self, top: u32, height: u32, paths: &[(&str, &str)]) {
         self.add_paths(top, height, paths, "");
     }
@@ -277,7 +281,8 @@ impl Drawing {
         self.height += height;
     }
 
-    /// Adds drawings side by side below this one. Their labels are placed for a file that is `file_width` pixels wide.
+    /// Adds drawings side by side below this one.
+    /// Their labels are placed for a file that is `file_width` pixels wide.
     pub(super) fn append_columns(&mut self, columns: &[Drawing], file_width: u32) {
         const GAP: u32 = 400;
         let (top, pitch) = (self.height, (WIDTH + GAP) / columns.len().max(1) as u32);

@@ -1,4 +1,5 @@
-//! The HTML page of a sweep: figures against the varied settings, cost against latency, and the kinds of failures.
+//! The HTML page of a sweep: figures against the varied settings, cost against latency, and the kinds of
+//! failures.
 
 use std::fmt::Write as _;
 
@@ -97,7 +98,8 @@ fn describe_conditions(findings: &Findings<'_>) -> String {
     phrases.join(", ")
 }
 
-/// Stacks charts in one drawing, below `sentence` and `conditions`. The footer shows `command`, which repeats the runs.
+/// Stacks charts in one drawing, below `sentence` and `conditions`.
+/// The footer shows `command`, which repeats the runs.
 pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], command: &str) -> Drawing {
     let mut stack = Drawing::default();
     stack.paragraph("large", sentence, 100);
@@ -117,7 +119,8 @@ pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], c
     stack
 }
 
-/// Returns the top of a page. The heading is the HTML in `badge`, then the first sentence of `answer`. `command` repeats the runs.
+/// Returns the top of a page. The heading is the HTML in `badge`, then the first sentence of `answer`.
+/// `command` repeats the runs.
 pub(super) fn header_html(badge: &str, answer: &str, conditions: &str, command: &str) -> String {
     let (heading, details) = answer.split_at(answer.find(". ").map_or(answer.len(), |index| index + 1));
     let [heading, details, conditions] = [heading, details.trim_start(), conditions].map(escaped);
@@ -181,7 +184,8 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
             drawing: rate_chart(&rows),
         });
     }
-    // A figure with the same value in all runs gets a chart only if it is in the table. Such charts come last.
+    // A figure with the same value in all runs gets a chart only if it is in the table.
+    // Such charts come last.
     let mut constant_charts = Vec::new();
     for (index, column) in survey.all_columns().enumerate() {
         let mut values = survey.points.iter().flat_map(|row| &row.values[index]);
@@ -201,7 +205,8 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
 
 /// Returns the chart of cost against latency.
 fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
-    // A cheapest setting is marked only if all points share one environment, such as the same loss and latency.
+    // A cheapest setting is marked only if all points share one environment, such as the same loss and
+    // latency.
     let environment = findings.points.first()?.environment();
     let has_one_environment = findings.points.iter().all(|point| point.environment() == environment);
     let best = if has_one_environment { findings.best(&environment) } else { None };
@@ -238,7 +243,8 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
     })
 }
 
-/// Returns a chart of a figure's values in all runs: a line chart if the sweep varies one numeric setting, otherwise a row for each point.
+/// Returns a chart of a figure's values in all runs: a line chart if the sweep varies one numeric setting,
+/// otherwise a row for each point.
 fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart {
     let (rows, title) = (&findings.survey.points, figure_title(column));
     if let [axis] = findings.manifest.vary.as_slice()
@@ -269,7 +275,8 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
     Chart { title, caption, drawing: strip_chart(column, &settings) }
 }
 
-/// Returns the heat map of a figure. `None` unless exactly two settings are varied, each with few enough values to draw.
+/// Returns the heat map of a figure.
+/// `None` unless exactly two settings are varied, each with few enough values to draw.
 fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Option<Chart> {
     let [y_axis, x_axis] = findings.manifest.vary.as_slice() else { return None };
     if x_axis.values.len() > 20 || y_axis.values.len() > 40 {

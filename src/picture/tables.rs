@@ -20,7 +20,8 @@ use crate::watch::recording::{
 /// Maximum total size of the request texts, in bytes. The same limit applies to the response texts.
 const MAX_BODY_BYTES: usize = 1 << 19;
 
-/// Returns the tables that the page needs when it opens. `thinned` is the run's recording, reduced to the messages that the page shows.
+/// Returns the tables that the page needs when it opens.
+/// `thinned` is the run's recording, reduced to the messages that the page shows.
 pub(super) fn event_columns(
     view: &RunView<'_>,
     thinned: &Recording,
@@ -121,13 +122,16 @@ fn add_updates(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         UpdateKind::New => 0_u8,
         UpdateKind::Repair => 1,
         UpdateKind::Known => 2,
-        // If a node ignored a value that a client sent to it, the page treats the value as already known to the node.
+        // If a node ignored a value that a client sent to it, the page treats the value as already known to
+        // the node.
         UpdateKind::Ignored if update.message.is_none() => 2,
-        // The page can tell an ignored value from a removed one, because only the ignored value came with a message.
+        // The page can tell an ignored value from a removed one, because only the ignored value came with a
+        // message.
         UpdateKind::Ignored | UpdateKind::Gone => 3,
     };
     columns.numbers("updates.kind", updates().map(kind_code));
-    // Most updates are about recent values, so store the highest value index so far and the distance from it, which is small.
+    // Most updates are about recent values, so store the highest value index so far and the distance from it,
+    // which is small.
     let running_max = |max: &mut u32, update: &ValueUpdate| {
         *max = update.value.max(*max);
         Some(*max)

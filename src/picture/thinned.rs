@@ -1,4 +1,5 @@
-//! Downsamples the messages, timers and suspicions of a page. An hour of a failure detector has millions of repetitive ones.
+//! Downsamples the messages, timers and suspicions of a page.
+//! An hour of a failure detector has millions of repetitive ones.
 //!
 //! Events near a fault or a node's state change are kept, as are all messages that carry a value.
 
@@ -34,10 +35,12 @@ pub(super) fn thin_run<'a>(view: &RunView<'a>, cursor: Option<Time>, max_events:
     ThinnedRun { run: Cow::Owned(thin_events(run, &windows)), periods: merge_suspicions(periods, &windows) }
 }
 
-/// Merges adjacent periods in which the same member is suspected. Periods that overlap `windows` keep their full detail.
+/// Merges adjacent periods in which the same member is suspected.
+/// Periods that overlap `windows` keep their full detail.
 ///
-/// A new period begins whenever the number of suspecting nodes changes. Each node changes that number twice, when it begins and when it
-/// ceases to suspect, so one suspicion yields many periods. The merged period keeps the peak number.
+/// A new period begins whenever the number of suspecting nodes changes. Each node changes that number twice,
+/// when it begins and when it ceases to suspect, so one suspicion yields many periods. The merged period
+/// keeps the peak number.
 fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period> {
     let mut merged: Vec<Period> = Vec::new();
     // For each member, the index of its latest suspicion outside the windows.
@@ -58,7 +61,8 @@ fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period
     merged
 }
 
-/// Returns a copy of the recording with only the messages and timers in `windows`, plus the messages that have values or stored bodies.
+/// Returns a copy of the recording with only the messages and timers in `windows`, plus the messages that
+/// have values or stored bodies.
 fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
     let (mut is_kept, mut firings) = (vec![false; run.messages.len()], Vec::new());
     for window in windows {
@@ -76,7 +80,8 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         new_index[old_index] = messages.len() as u32;
         messages.push(run.messages[old_index]);
     }
-    // `..run.clone()` would copy all messages and timers. The beliefs are left out, because the page shows periods instead.
+    // `..run.clone()` would copy all messages and timers.
+    // The beliefs are left out, because the page shows periods instead.
     let mut thinned = Recording {
         timeline: run.timeline.clone(),
         logs: run.logs.clone(),

@@ -5,7 +5,8 @@ use std::borrow::Cow;
 pub(super) use crate::report::sentence::format_duration;
 use crate::sim::fault::{Fault, FaultKind};
 
-/// Describes a fault by its kind and its targets. The text of a cut of clients is a sentence, and needs no kind.
+/// Describes a fault by its kind and its targets.
+/// The text of a cut of clients is a sentence, and needs no kind.
 pub(super) fn describe_fault(fault: &Fault) -> String {
     let text = rumormill_core::internal::describe_fault(fault);
     match fault.fault {

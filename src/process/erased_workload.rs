@@ -53,13 +53,15 @@ pub trait ErasedWorkload: Sync {
     /// Returns whether nodes get a `topology` message after `init`.
     fn tells_topology(&self) -> bool;
 
-    /// Returns whether a client stays connected, under the same id, after a request of this kind has timed out.
+    /// Returns whether a client stays connected, under the same id, after a request of this kind has timed
+    /// out.
     ///
-    /// Maelstrom ignores a late response if the client is still connected. If the client has disconnected, Maelstrom ignores all further
-    /// output of the node.
+    /// Maelstrom ignores a late response if the client is still connected.
+    /// If the client has disconnected, Maelstrom ignores all further output of the node.
     fn waits_on(&self, read_or_write: ReadOrWrite) -> bool;
 
-    /// Returns the name prefixes of the figures that need events from nodes. External programs emit no events, so they lack these figures.
+    /// Returns the name prefixes of the figures that need events from nodes.
+    /// External programs emit no events, so they lack these figures.
     fn announced(&self) -> &'static [&'static str] {
         &[]
     }
@@ -69,7 +71,8 @@ pub trait ErasedWorkload: Sync {
         ReadOrWrite::Changes
     }
 
-    /// Normalizes a response of type `tag` by a round trip through the workload's response type, which drops unknown fields.
+    /// Normalizes a response of type `tag` by a round trip through the workload's response type, which drops
+    /// unknown fields.
     ///
     /// # Errors
     /// If the response is malformed or has an unknown type.
@@ -77,8 +80,9 @@ pub trait ErasedWorkload: Sync {
 
     /// Judges a run of a scenario. The returned summary has no digest.
     ///
-    /// `violations` are the problems found during the run. The summary lists them first, and any of them prevents a pass. A node that loses
-    /// its disk may lose the values that it acknowledged at most `grace` earlier.
+    /// `violations` are the problems found during the run. The summary lists them first, and any of them
+    /// prevents a pass. A node that loses its disk may lose the values that it acknowledged at most `grace`
+    /// earlier.
     fn judged(
         &self,
         scenario: &Scenario,
@@ -87,7 +91,8 @@ pub trait ErasedWorkload: Sync {
         grace: Span,
     ) -> Summary;
 
-    /// Like [`judged`](ErasedWorkload::judged), for a run without violations, in which power losses may take recent writes, too.
+    /// Like [`judged`](ErasedWorkload::judged), for a run without violations, in which power losses may take
+    /// recent writes, too.
     fn judge_with_grace(&self, scenario: &Scenario, observed: Observed, grace: &Grace) -> Summary {
         self.judged(scenario, observed, Vec::new(), grace.period)
     }
@@ -97,7 +102,8 @@ pub trait ErasedWorkload: Sync {
         Recovery::default()
     }
 
-    /// Returns the evidence of the operations at these positions in a history, and of these nodes. Its operations keep their positions.
+    /// Returns the evidence of the operations at these positions in a history, and of these nodes.
+    /// Its operations keep their positions.
     fn cite(
         &self,
         _history: &[Entry<Body, Body>],
@@ -126,7 +132,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let schedule = ClientSchedule { operations, when_busy, storm_end };
         let mut setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
         setup.memory = json_sessions::<W>;
-        // If the clients send no final requests, the run can end with the storm. The check of recovery waits as long as it needs to.
+        // If the clients send no final requests, the run can end with the storm.
+        // The check of recovery waits as long as it needs to.
         if W::final_request().is_none() {
             setup.end = setup.storm_end;
         }
@@ -141,7 +148,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     }
 
     fn tells_topology(&self) -> bool {
-        // `GREETINGS` counts the startup messages per node: 2 for `init` and its reply, 4 if `topology` follows.
+        // `GREETINGS` counts the startup messages per node: 2 for `init` and its reply, 4 if `topology`
+        // follows.
         W::GREETINGS > 2
     }
 
@@ -250,7 +258,8 @@ pub(super) fn list_violations(summary: &mut Summary, violations: Vec<Problem>) {
     let has_violation = |has_kind: fn(&Problem) -> bool| violations.iter().any(has_kind);
     // In Maelstrom, a node that exits or does not start aborts the whole test.
     summary.aborts = has_violation(maelstrom_aborts);
-    // Some violations make Maelstrom ignore all further output of the node, so Maelstrom's verdict cannot be predicted.
+    // Some violations make Maelstrom ignore all further output of the node, so Maelstrom's verdict cannot be
+    // predicted.
     summary.mutes = !summary.aborts && has_violation(maelstrom_mutes);
     if summary.mutes {
         summary.maelstrom = Verdict::Unknown;
@@ -281,7 +290,8 @@ impl EngineEvidence {
     }
 }
 
-/// Adds explanations of lost values to a summary. Uses the recorded events, because a real-time run cannot be replayed.
+/// Adds explanations of lost values to a summary.
+/// Uses the recorded events, because a real-time run cannot be replayed.
 pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Members) -> Summary {
     let values = summary.problems.iter().filter_map(|problem| problem.value.clone());
     let lost_values: Vec<Value> = values.take(MAX_TRACED_VALUES).collect();

@@ -1,7 +1,7 @@
 //! A node in any language. Its requests, responses and messages are JSON bodies, as on the wire.
 //!
-//! In virtual time, the process is the node's state, and the node passes each input on to the nodes of its run. In real time, the runner
-//! manages the processes and uses only the types of this module.
+//! In virtual time, the process is the node's state, and the node passes each input on to the nodes of its
+//! run. In real time, the runner manages the processes and uses only the types of this module.
 
 use rumormill_core::internal::{ClientHosts, Kernel, KernelEvent, ProgramDisks};
 use rumormill_linux::PACKET_SENDER;
@@ -28,7 +28,8 @@ pub(super) type NodeContext<'a> = Context<'a, ExternalNode>;
 pub enum Timer {
     /// A timer set by the program, with the id that the program chose.
     Own(u64),
-    /// A wake-up of a traced program at its next deadline. Often only the language runtime wakes up, and the program prints nothing.
+    /// A wake-up of a traced program at its next deadline.
+    /// Often only the language runtime wakes up, and the program prints nothing.
     Tick,
     /// The arrival of the message with this id, which the node sent to itself.
     Note(u64),
@@ -40,7 +41,8 @@ pub enum Timer {
     Start(u32),
     /// The fault `stop` that begins at this time.
     Stop(Time),
-    /// The end of the time in which the node's server may exit by itself, unless the node has started more often than this.
+    /// The end of the time in which the node's server may exit by itself, unless the node has started more
+    /// often than this.
     EndOfGrace(u32),
 }
 
@@ -114,7 +116,8 @@ impl Node for ExternalNode {
     }
 }
 
-/// Handles an event of a node that is killed. Returns whether it was a packet, which must not wait for the next process.
+/// Handles an event of a node that is killed.
+/// Returns whether it was a packet, which must not wait for the next process.
 fn run_kernel(event: KernelEvent<'_, ExternalNode>, ctx: &mut NodeContext<'_>) -> bool {
     let (me, mut nodes) = (ctx.me(), ctx.config().lock());
     if matches!(event, KernelEvent::Kill(_) | KernelEvent::Crash) {

@@ -1,7 +1,9 @@
-//! Recognises nodes that forward each value once, to a few random peers. Such gossip loses values by chance, however correct its code is.
+//! Recognises nodes that forward each value once, to a few random peers.
+//! Such gossip loses values by chance, however correct its code is.
 //!
-//! This module sees only which messages carried which values. It tests each rule that could have chosen their receivers, and finds nothing
-//! unless every message fits: flooding, retries, repairs and fixed choices of peers do not.
+//! This module sees only which messages carried which values. It tests each rule that could have chosen their
+//! receivers, and finds nothing unless every message fits: flooding, retries, repairs and fixed choices of
+//! peers do not.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,7 +65,8 @@ pub(crate) fn find_forwarding(
         .find(|rule| rule.fanout > 0 && follows(rule, &forwards, &nodes))
 }
 
-/// Returns `None` if a node has not kept a value, or has one that no message or request is known to have brought.
+/// Returns `None` if a node has not kept a value, or has one that no message or request is known to have
+/// brought.
 fn list_forwards(recording: &Recording) -> Option<Forwards> {
     if recording.news.iter().any(|update| matches!(update.how, UpdateKind::Ignored | UpdateKind::Gone)) {
         return None;

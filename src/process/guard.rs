@@ -1,4 +1,5 @@
-//! Starts and signals supervisors. Each node has a supervisor process, which ends all processes that the node has started.
+//! Starts and signals supervisors.
+//! Each node has a supervisor process, which ends all processes that the node has started.
 //!
 //! The supervisor is another process of this executable, and the node is its child. Only Linux supports this.
 
@@ -24,7 +25,8 @@ pub(super) const CURRENT_EXE: &str = "/proc/self/exe";
 /// Prefix of the line that a supervisor prints if it cannot spawn its node. The errno follows.
 const SPAWN_ERROR_PREFIX: &[u8] = b"\0cannot be started: ";
 
-/// Returns the command that starts a program under a supervisor, without the program's arguments. `None` if unsupported here.
+/// Returns the command that starts a program under a supervisor, without the program's arguments.
+/// `None` if unsupported here.
 pub(super) fn command(program: &Program) -> Option<Command> {
     let can_supervise = cfg!(target_os = "linux") && Path::new(CURRENT_EXE).exists();
     let mut command = can_supervise.then(|| Command::new(CURRENT_EXE))?;
@@ -33,7 +35,8 @@ pub(super) fn command(program: &Program) -> Option<Command> {
     Some(command)
 }
 
-/// Returns the command-line option that makes a supervisor restore the original limit on open files for its node.
+/// Returns the command-line option that makes a supervisor restore the original limit on open files for its
+/// node.
 pub(super) fn file_limit_option() -> Option<String> {
     open_file_limit::original_limit().map(|files| format!("--files={files}"))
 }

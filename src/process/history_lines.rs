@@ -1,4 +1,5 @@
-//! The history of a run as checks read it: one line for each operation, in the plain form that `judge` reads, too.
+//! The history of a run as checks read it: one line for each operation, in the plain form that `judge` reads,
+//! too.
 
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -84,7 +85,8 @@ fn list_fields(body: &Body) -> Map<String, Value> {
     fields
 }
 
-/// Returns the only field, or the two values of a compare-and-set. Otherwise a check must look at the request and the response.
+/// Returns the only field, or the two values of a compare-and-set.
+/// Otherwise a check must look at the request and the response.
 fn to_value(fields: Map<String, Value>) -> Value {
     match (fields.len(), fields.get("from").zip(fields.get("to"))) {
         (2, Some((from, to))) => json!([from, to]),

@@ -1,6 +1,8 @@
-//! The built-in HTTP client: this executable, traced like any other client. It reads one request on each line, and prints one response.
+//! The built-in HTTP client: this executable, traced like any other client.
+//! It reads one request on each line, and prints one response.
 //!
-//! This module sends the requests of a flow in order, and logs in when that is needed. It knows nothing of the simulator.
+//! This module sends the requests of a flow in order, and logs in when that is needed.
+//! It knows nothing of the simulator.
 
 use std::ffi::OsString;
 use std::io::{self, Write};
@@ -108,7 +110,8 @@ impl HttpClient {
         Some(Program::supervised(CURRENT_EXE.into(), vec![COMMAND.to_owned(), settings]))
     }
 
-    /// Returns the client that the arguments of this process describe, if they are those of [`Self::to_program`].
+    /// Returns the client that the arguments of this process describe, if they are those of
+    /// [`Self::to_program`].
     pub(crate) fn from_arguments(words: &[OsString]) -> Option<HttpClient> {
         match words {
             [_, command, settings] if command == COMMAND => serde_json::from_str(settings.to_str()?).ok(),
@@ -213,7 +216,8 @@ impl Sender<'_> {
         }
     }
 
-    /// Sends a request with a session. If that has ended, logs in again, and repeats a request that has had no effect.
+    /// Sends a request with a session.
+    /// If that has ended, logs in again, and repeats a request that has had no effect.
     fn send_logged_in(
         &mut self,
         request: &HttpRequest,
@@ -339,7 +343,8 @@ fn is_acknowledged(settings: &HttpClient, request: &HttpRequest, purpose: Purpos
     }
 }
 
-/// Returns whether a value says something. Many servers send `"errors": []` or `"error": false` with a success.
+/// Returns whether a value says something.
+/// Many servers send `"errors": []` or `"error": false` with a success.
 fn is_present(value: &Value) -> bool {
     match value {
         Value::Null => false,

@@ -1,6 +1,8 @@
-//! A command that the user runs on a node at one moment of a run (`run --exec`), and its results. This module starts no process.
+//! A command that the user runs on a node at one moment of a run (`run --exec`), and its results.
+//! This module starts no process.
 //!
-//! Until that moment the run is the same as without the command. It stops soon after the command has ended, and has no verdict.
+//! Until that moment the run is the same as without the command.
+//! It stops soon after the command has ended, and has no verdict.
 
 use rumormill_core::internal::LogQueue;
 
@@ -22,7 +24,8 @@ pub(crate) struct Inspection {
     pub(crate) at: Time,
     pub(crate) command: String,
     pub(crate) stage: Stage,
-    /// The command's stdout, with one more line break at its end. Lines are left out once it has exceeded [`MAX_STDOUT_BYTES`].
+    /// The command's stdout, with one more line break at its end.
+    /// Lines are left out once it has exceeded [`MAX_STDOUT_BYTES`].
     pub(crate) stdout: Vec<u8>,
     /// The stderr of the command, and what the node logs meanwhile.
     pub(crate) log: LogQueue,

@@ -1,4 +1,5 @@
-//! The lines of the node protocol: formats a node's input, and parses and validates its output. Error messages say how to fix the node.
+//! The lines of the node protocol: formats a node's input, and parses and validates its output.
+//! Error messages say how to fix the node.
 //!
 //! A line is valid if Maelstrom accepts it (src/maelstrom/net.clj and process.clj).
 
@@ -17,7 +18,8 @@ use crate::node::{ErrorCode, Rejection};
 /// A valid message from a node.
 #[derive(Debug)]
 pub(super) struct ParsedMessage {
-    /// The sender that the message names, usually the node itself. A node that forwards a client's request may name the client.
+    /// The sender that the message names, usually the node itself.
+    /// A node that forwards a client's request may name the client.
     pub(super) src: Address,
     pub(super) dest: Address,
     pub(super) body: Body,
@@ -43,7 +45,8 @@ impl fmt::Display for Address {
     }
 }
 
-/// A protocol violation as `(kind, text)`. The text has no subject ("printed a blank line"); reports put the node's name before it.
+/// A protocol violation as `(kind, text)`.
+/// The text has no subject ("printed a blank line"); reports put the node's name before it.
 pub(super) type Violation = (ViolationKind, String);
 
 type RawJsonFields<'a> = IndexMap<String, &'a RawValue>;
@@ -140,14 +143,16 @@ fn is_integer(json: &str) -> bool {
     !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Returns `in_reply_to` of a body if it is a JSON integer. Like Maelstrom's clients, it accepts neither strings nor floats.
+/// Returns `in_reply_to` of a body if it is a JSON integer.
+/// Like Maelstrom's clients, it accepts neither strings nor floats.
 pub(super) fn in_reply_to(body: &str) -> Option<u64> {
     let fields: RawJsonFields<'_> = serde_json::from_str(body).ok()?;
     let json = fields.get("in_reply_to")?.get();
     json.parse().ok().filter(|_| is_integer(json))
 }
 
-/// Parses a response body as strictly as Maelstrom does. Returns `Ok(Err(_))` for a valid `error` response, and `Err` for an invalid body.
+/// Parses a response body as strictly as Maelstrom does.
+/// Returns `Ok(Err(_))` for a valid `error` response, and `Err` for an invalid body.
 pub(super) fn parse_response(
     judge: &dyn ErasedWorkload,
     body: &str,
@@ -177,7 +182,8 @@ pub(super) fn parse_response(
     Ok(Ok(Body::new(normalized)))
 }
 
-/// Checks that a body of type `tag` has no unknown key, and that its `msg_id` is an integer. All of Maelstrom's schemas demand both.
+/// Checks that a body of type `tag` has no unknown key, and that its `msg_id` is an integer.
+/// All of Maelstrom's schemas demand both.
 pub(super) fn check_keys(tag: &str, body: &str, allowed_keys: &[String]) -> Result<(), Violation> {
     let excerpt = shorten_line(body.as_bytes());
     let fields: RawJsonFields<'_> = serde_json::from_str(body).unwrap_or_default();
@@ -196,7 +202,8 @@ pub(super) fn check_keys(tag: &str, body: &str, allowed_keys: &[String]) -> Resu
     ))
 }
 
-/// Parses an error response. A missing or invalid code counts as `Crash`, which leaves the operation's outcome indeterminate.
+/// Parses an error response.
+/// A missing or invalid code counts as `Crash`, which leaves the operation's outcome indeterminate.
 fn parse_rejection(body: &str) -> Rejection {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     let code = body["code"].as_u64().unwrap_or(ErrorCode::Crash.number());
@@ -209,7 +216,8 @@ pub(super) fn with_msg_id(request: &str, msg_id: u64) -> String {
     format!("{fields},\"msg_id\":{msg_id}}}")
 }
 
-/// Adds `in_reply_to` to a service's response. The field is null if the request had no `msg_id`, as in Maelstrom.
+/// Adds `in_reply_to` to a service's response.
+/// The field is null if the request had no `msg_id`, as in Maelstrom.
 pub(super) fn with_in_reply_to(response: &str, request: &str) -> String {
     let fields: RawJsonFields<'_> = serde_json::from_str(request).unwrap_or_default();
     let msg_id = fields.get("msg_id").map_or("null", |id| id.get());
@@ -217,7 +225,8 @@ pub(super) fn with_in_reply_to(response: &str, request: &str) -> String {
     format!("{response_fields}, \"in_reply_to\": {msg_id}}}")
 }
 
-/// Formats a message to a node as one line of JSON. `extra_fields` is inserted before the body: either nothing, or text like `"key":1,`.
+/// Formats a message to a node as one line of JSON.
+/// `extra_fields` is inserted before the body: either nothing, or text like `"key":1,`.
 pub(super) fn format_line(
     id: u64,
     src: &dyn fmt::Display,
@@ -271,7 +280,8 @@ fn describe_json_error(error: &dyn std::error::Error) -> String {
 
 /// Maximum length of an excerpt in an error message, in characters.
 const MAX_EXCERPT_CHARS: usize = 160;
-/// Bytes of a line that are needed for its excerpt: up to 4 per character, and one more character to tell whether the line is longer.
+/// Bytes of a line that are needed for its excerpt: up to 4 per character, and one more character to tell
+/// whether the line is longer.
 pub(super) const MAX_EXCERPT_BYTES: usize = 4 * (MAX_EXCERPT_CHARS + 1);
 
 /// Shortens a line that a node has printed, so that an error message can quote the line.

@@ -1,7 +1,8 @@
 //! Runs programs in any language as the nodes of a cluster. Unix only.
 //!
-//! There are two engines: `real_time` lets processes run freely, and `virtual_time` steps them in the simulator, also as `servers` with
-//! client programs. The other modules are what both need: the protocol of nodes, their processes, and the judges.
+//! There are two engines: `real_time` lets processes run freely, and `virtual_time` steps them in the
+//! simulator, also as `servers` with client programs. The other modules are what both need: the protocol of
+//! nodes, their processes, and the judges.
 
 #![cfg_attr(
     not(all(target_os = "linux", target_arch = "x86_64")),

@@ -1,6 +1,7 @@
 //! Manages the limit on open files (RLIMIT_NOFILE), which bounds the number of parallel runs.
 //!
-//! Each node needs several file descriptors. On most systems the soft limit is 1,024, and the hard limit is much higher.
+//! Each node needs several file descriptors.
+//! On most systems the soft limit is 1,024, and the hard limit is much higher.
 
 use std::io;
 use std::sync::OnceLock;
@@ -14,10 +15,12 @@ pub(super) const FILES_PER_NODE: u64 = 3;
 /// More files than any limit allows. A run reserves this many in order to run alone.
 pub(super) const ALL_FILES: u64 = 1 << 40;
 
-/// The soft RLIMIT_NOFILE before [`raise_to_hard_limit`]. Holds `None` if it was unlimited or could not be raised.
+/// The soft RLIMIT_NOFILE before [`raise_to_hard_limit`].
+/// Holds `None` if it was unlimited or could not be raised.
 static ORIGINAL_LIMIT: OnceLock<Option<u64>> = OnceLock::new();
 
-/// Raises the soft RLIMIT_NOFILE to the hard limit. Returns the number of file descriptors available for nodes.
+/// Raises the soft RLIMIT_NOFILE to the hard limit.
+/// Returns the number of file descriptors available for nodes.
 pub(super) fn raise_to_hard_limit() -> u64 {
     let limit = getrlimit(Resource::Nofile);
     ORIGINAL_LIMIT.get_or_init(|| {
@@ -27,12 +30,14 @@ pub(super) fn raise_to_hard_limit() -> u64 {
     rumormill_linux::system::count_files_for_nodes()
 }
 
-/// Returns the soft limit from before [`raise_to_hard_limit`]. Nodes run with this limit. `None` if it was not raised.
+/// Returns the soft limit from before [`raise_to_hard_limit`]. Nodes run with this limit.
+/// `None` if it was not raised.
 pub(super) fn original_limit() -> Option<u64> {
     *ORIGINAL_LIMIT.get()?
 }
 
-/// Sets the limit on open files of this process. A supervisor calls this function, so that its node gets the original limit.
+/// Sets the limit on open files of this process.
+/// A supervisor calls this function, so that its node gets the original limit.
 pub fn set_open_file_limit(max_files: u64) {
     let limit = getrlimit(Resource::Nofile);
     // Errors are ignored: a node also works with a higher limit.

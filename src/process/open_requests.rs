@@ -1,5 +1,5 @@
-//! Open requests of the clients, and the matching of responses to them. As in Maelstrom, each client numbers its requests from 1 and has
-//! one active request at a time.
+//! Open requests of the clients, and the matching of responses to them.
+//! As in Maelstrom, each client numbers its requests from 1 and has one active request at a time.
 //!
 //! This module knows neither the nodes nor the outcomes of operations.
 
@@ -155,7 +155,8 @@ impl OpenRequests {
         clients
     }
 
-    /// Checks the `src` of a line that a node has printed. If `src` names a client, that client must exist and be connected.
+    /// Checks the `src` of a line that a node has printed.
+    /// If `src` names a client, that client must exist and be connected.
     pub(super) fn check_sender(&self, src: Address, line: &[u8]) -> Result<(), Violation> {
         let Address::Client(client) = src else { return Ok(()) };
         if self.0.get(&client).is_some_and(|requests| !requests.is_disconnected) {

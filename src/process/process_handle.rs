@@ -1,4 +1,5 @@
-//! A handle that kills a process and its children when it is dropped. It does not read or write the process's pipes.
+//! A handle that kills a process and its children when it is dropped.
+//! It does not read or write the process's pipes.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -60,7 +61,8 @@ impl ProcessHandle {
         Ok((ProcessHandle::Child { child, is_guarded }, (stdin, stdout, stderr)))
     }
 
-    /// Sends SIGSTOP, SIGCONT or SIGKILL to the process and its children. For a `Fork`, only the process itself gets the signal.
+    /// Sends SIGSTOP, SIGCONT or SIGKILL to the process and its children.
+    /// For a `Fork`, only the process itself gets the signal.
     pub(super) fn signal(&self, signal: Signal) -> io::Result<()> {
         let result = match self {
             ProcessHandle::Child { child, is_guarded: true } => {

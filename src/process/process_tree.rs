@@ -1,4 +1,5 @@
-//! The CPU use of a process with its descendants, and time limits that do not count waits for a CPU. Systems other than Linux yield no data.
+//! The CPU use of a process with its descendants, and time limits that do not count waits for a CPU.
+//! Systems other than Linux yield no data.
 
 use std::time::{Duration, Instant};
 
@@ -25,7 +26,8 @@ fn list_process_tree(pid: i32) -> Vec<i32> {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct CpuUsage {
     cpu_time: Duration,
-    /// Total time for which the threads waited for a CPU. The kernel counts a wait only after the wait has ended.
+    /// Total time for which the threads waited for a CPU.
+    /// The kernel counts a wait only after the wait has ended.
     pub(super) cpu_wait: Duration,
     /// The longest time for which a single thread waited for a CPU.
     pub(super) max_cpu_wait: Duration,
@@ -67,12 +69,14 @@ impl CpuUsage {
     }
 }
 
-/// A time limit for a process, in real time. Time spent waiting for a CPU does not count, so that a busy machine causes no false reports.
+/// A time limit for a process, in real time.
+/// Time spent waiting for a CPU does not count, so that a busy machine causes no false reports.
 #[derive(Debug)]
 pub(super) struct ProcessTimeout {
     started_at: Instant,
     limit: Duration,
-    /// First sample of the CPU use. It is taken only after [`CHECK_INTERVAL`], because most processes finish sooner.
+    /// First sample of the CPU use.
+    /// It is taken only after [`CHECK_INTERVAL`], because most processes finish sooner.
     initial_usage: Option<CpuUsage>,
     /// Time of the next check, measured from `started_at`.
     next_check: Duration,
@@ -97,7 +101,8 @@ impl ProcessTimeout {
         }
     }
 
-    /// Returns whether the time limit has passed, not counting waits for a CPU. A busy process may go on until it has computed that long.
+    /// Returns whether the time limit has passed, not counting waits for a CPU.
+    /// A busy process may go on until it has computed that long.
     pub(super) fn is_expired(&mut self, process: &ProcessHandle) -> bool {
         if self.cancellation.check().is_some() {
             return true;
@@ -111,15 +116,17 @@ impl ProcessTimeout {
             self.next_check = if usage.is_busy && usage.cpu_time < self.limit {
                 elapsed + CHECK_INTERVAL
             } else {
-                // Add the runner's wait for a CPU, too: the node may be idle only because the runner could not send its input.
+                // Add the runner's wait for a CPU, too: the node may be idle only because the runner could
+                // not send its input.
                 self.limit + usage.cpu_wait + usage.runner_cpu_wait
             };
         }
         elapsed >= self.next_check
     }
 
-    /// Like [`is_expired`](ProcessTimeout::is_expired), for a process that this thread traces. Such a process is never idle, so only the
-    /// CPU time of both counts, and a slow disk does not. The limit also passes after [`MAX_SLOWDOWN`] times as much real time.
+    /// Like [`is_expired`](ProcessTimeout::is_expired), for a process that this thread traces. Such a process
+    /// is never idle, so only the CPU time of both counts, and a slow disk does not. The limit also passes
+    /// after [`MAX_SLOWDOWN`] times as much real time.
     pub(super) fn is_expired_for_tracee(&mut self, process: &ProcessHandle) -> bool {
         if !self.is_expired(process) {
             return false;

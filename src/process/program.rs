@@ -42,7 +42,8 @@ impl Program {
     }
 }
 
-/// Selects the messages that the runner prints to its own stderr during the run (`--log-net-send` and `--log-net-recv`).
+/// Selects the messages that the runner prints to its own stderr during the run (`--log-net-send` and
+/// `--log-net-recv`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Wire {
     /// Whether to print each message that a node sends.
@@ -54,11 +55,12 @@ pub struct Wire {
 /// How a node's child processes are cleaned up when the node or the run ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Guard {
-    /// The runner kills the node's process group. Processes that have left the group survive. If the runner itself is killed, a node that
-    /// ignores the end of its stdin survives, too.
+    /// The runner kills the node's process group. Processes that have left the group survive.
+    /// If the runner itself is killed, a node that ignores the end of its stdin survives, too.
     Nobody,
-    /// A supervisor process for each node kills everything that the node has started. The supervisor is this executable, so its `main` must
-    /// call [`cli::main`](crate::cli::main). Supervisors need Linux; on other systems this variant acts like `Nobody`.
+    /// A supervisor process for each node kills everything that the node has started. The supervisor is this
+    /// executable, so its `main` must call [`cli::main`](crate::cli::main). Supervisors need Linux; on other
+    /// systems this variant acts like `Nobody`.
     ThisProgram,
 }
 
@@ -71,6 +73,7 @@ pub enum Logs {
     Stderr,
     /// The nodes' stderr goes to one file for each node in this folder: `n0.log` and so on.
     Folder(PathBuf),
-    /// The nodes' stderr goes to one file for each node, in a subfolder of this folder for each seed, such as `seed-7/n0.log`.
+    /// The nodes' stderr goes to one file for each node, in a subfolder of this folder for each seed, such as
+    /// `seed-7/n0.log`.
     FolderForEachSeed(PathBuf),
 }

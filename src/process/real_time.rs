@@ -1,12 +1,14 @@
 //! Runs real processes as the nodes of a cluster, in real time, like Maelstrom without the JVM.
 //!
-//! The runner starts one program for each node and routes the messages through the simulator's network model. It also uses the simulator's
-//! clients, faults and judges. Partitions, cuts and link faults act on the network. Pauses and suspensions stop the process (SIGSTOP,
-//! SIGCONT). Kills, crashes and wipes kill the process (SIGKILL) and start a new one. The runner cannot see a node's disk: after a crash
-//! the disk counts as lost, after a kill as kept. Clock skew is not supported.
+//! The runner starts one program for each node and routes the messages through the simulator's network model.
+//! It also uses the simulator's clients, faults and judges. Partitions, cuts and link faults act on the
+//! network. Pauses and suspensions stop the process (SIGSTOP, SIGCONT). Kills, crashes and wipes kill the
+//! process (SIGKILL) and start a new one. The runner cannot see a node's disk: after a crash the disk counts
+//! as lost, after a kill as kept. Clock skew is not supported.
 //!
-//! One thread runs the cluster. Each pipe has a thread of its own, so a process that does not read or write blocks nothing else. All nodes
-//! end with the run, even if the run fails. [`Guard`](super::Guard) decides what happens to the processes that the nodes have started.
+//! One thread runs the cluster. Each pipe has a thread of its own, so a process that does not read or write
+//! blocks nothing else. All nodes end with the run, even if the run fails. [`Guard`](super::Guard) decides
+//! what happens to the processes that the nodes have started.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -58,9 +60,11 @@ use child::{NodeOutput, RealTimeProcess};
 use observer::RealTimeObserver;
 use routing::{InFlight, NodeInput};
 
-/// Capacity of the channel from the stdout readers to the runner. When it is full, processes block on writes to stdout.
+/// Capacity of the channel from the stdout readers to the runner.
+/// When it is full, processes block on writes to stdout.
 ///
-/// The capacity exceeds the limit of lines per second. Otherwise a flooding process could block before it reaches that limit.
+/// The capacity exceeds the limit of lines per second.
+/// Otherwise a flooding process could block before it reaches that limit.
 const MAX_UNREAD_OUTPUTS: usize = rate_limit::MAX_LINES_PER_SECOND as usize + 5_000;
 /// Maximum time for which the runner handles process outputs before it checks for due events.
 const MAX_OUTPUT_HANDLING_TIME: Duration = Duration::from_millis(2);
@@ -84,7 +88,8 @@ pub struct Observed {
     pub cut_by: Vec<u64>,
     /// Nodes that lost their disks, each with the time of the loss.
     pub wipes: Vec<(NodeId, Time)>,
-    /// The values that each node knew, with the time at which it learned them. Inferred from messages and from responses to reads.
+    /// The values that each node knew, with the time at which it learned them.
+    /// Inferred from messages and from responses to reads.
     pub observations: Observations,
     /// Nodes that were killed but kept their files, each with the time of the kill.
     pub crashes: Vec<(NodeId, Time)>,
@@ -109,8 +114,8 @@ pub struct RealTimeResult {
 
 /// Runs a program as the nodes of a cluster.
 ///
-/// The run ends when its time has passed and all operations are complete, or when `interrupt` is set. `judge` defines the valid responses.
-/// `observer` receives every event.
+/// The run ends when its time has passed and all operations are complete, or when `interrupt` is set.
+/// `judge` defines the valid responses. `observer` receives every event.
 ///
 /// # Errors
 /// If a process cannot be started.
@@ -136,7 +141,8 @@ pub(crate) struct FullRun {
     pub(crate) held: HeldEvents,
 }
 
-/// Like [`run`], but logs to `log_sink`. With the scenario of the setup, it also checks that the nodes have recovered.
+/// Like [`run`], but logs to `log_sink`.
+/// With the scenario of the setup, it also checks that the nodes have recovered.
 pub(crate) fn run_in_full<'a>(
     setup: Setup<ExternalNode>,
     scenario: Option<&Scenario>,
@@ -148,7 +154,8 @@ pub(crate) fn run_in_full<'a>(
 ) -> io::Result<FullRun> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let node_count = setup.members.id_count();
-    // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
+    // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client,
+    // not to a new one.
     let when_busy = match setup.when_busy {
         WhenBusy::StandIn => WhenBusy::NextFree,
         policy => policy,
@@ -195,7 +202,8 @@ pub(crate) fn run_in_full<'a>(
         observer: RealTimeObserver::new(observer),
     };
     runner.start_nodes(interrupt)?;
-    // If no node has started, the run fails with the problems reported so far. Clients' requests would add no information.
+    // If no node has started, the run fails with the problems reported so far.
+    // Clients' requests would add no information.
     if runner.hosts.iter().any(|host| host.stage == StartupStage::Ready) {
         runner.run_event_loop(interrupt)?;
     }
@@ -229,7 +237,8 @@ pub(crate) fn run_in_full<'a>(
 enum RunnerEvent {
     /// The message or request in this slot of `in_flight` arrives.
     Arrive(u32),
-    /// A delivery to this node ends, so the next can begin. Maelstrom delivers one message at a time to each node.
+    /// A delivery to this node ends, so the next can begin.
+    /// Maelstrom delivers one message at a time to each node.
     FinishDelivery(NodeId),
     /// The operation with this index begins.
     Invoke(usize),
@@ -286,7 +295,8 @@ struct Runner<'a> {
     timeout: Span,
     /// Whether the check of recovery has begun. A late response is no violation then.
     is_checking: bool,
-    /// Min-heap of `(time, sequence number, event)`. Times count from `startup_started_at`, because the run's clock stays at 0 during startup.
+    /// Min-heap of `(time, sequence number, event)`.
+    /// Times count from `startup_started_at`, because the run's clock stays at 0 during startup.
     queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
     last_sequence_number: u64,
     /// Messages and requests in flight, by slot: the number that identifies them in `queue` and `deliverers`.
@@ -323,7 +333,8 @@ impl Runner<'_> {
         self.observer.see(self.now(), &event);
     }
 
-    /// Queues an event. `time` counts from the start of the run, whereas times in the queue count from the start of the nodes.
+    /// Queues an event.
+    /// `time` counts from the start of the run, whereas times in the queue count from the start of the nodes.
     fn schedule(&mut self, time: Time, event: RunnerEvent) {
         self.last_sequence_number += 1;
         let time = time + self.startup_duration();
@@ -345,7 +356,8 @@ impl Runner<'_> {
         }
     }
 
-    /// Runs until the end of the run. Each iteration handles the due events, and then waits for process outputs until the next event.
+    /// Runs until the end of the run.
+    /// Each iteration handles the due events, and then waits for process outputs until the next event.
     fn run_event_loop(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
         while !interrupt.load(Ordering::Relaxed) {
             let now = self.now();
@@ -376,7 +388,8 @@ impl Runner<'_> {
         self.observer.report_logs(self.now());
         let Ok(output) = output else { return Ok(()) };
         self.handle_output(output)?;
-        // Handle the other queued outputs, too. Stop after a short time, because a scheduled event may be due.
+        // Handle the other queued outputs, too.
+        // Stop after a short time, because a scheduled event may be due.
         let started_at = read_clock();
         while started_at.elapsed() < MAX_OUTPUT_HANDLING_TIME {
             let Ok(output) = self.output_receiver.try_recv() else { break };
@@ -412,7 +425,8 @@ impl Runner<'_> {
 
     /// Kills all nodes, and keeps the errors that they have written.
     fn kill_nodes(&mut self, ended: Time) {
-        // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its process.
+        // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its
+        // process.
         self.members.iter().for_each(|node| self.signal(node, Signal::KILL));
         for (node, host) in (0..).map(NodeId).zip(std::mem::take(&mut self.hosts)) {
             if let Some(stderr) = host.process.and_then(RealTimeProcess::kill_and_take_error) {

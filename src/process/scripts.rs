@@ -1,4 +1,5 @@
-//! Advice for a script without `#!`. The system refuses to start it, or takes it for a shell script, with errors such as "import: not found".
+//! Advice for a script without `#!`. The system refuses to start it, or takes it for a shell script, with
+//! errors such as "import: not found".
 
 use std::io::Read as _;
 use std::path::Path;
@@ -17,9 +18,11 @@ const INTERPRETERS: [(&str, &str); 7] = [
     ("lua", "lua"),
 ];
 
-/// Returns advice after a semicolon if the file is a script of another language than the shell's, and does not begin with `#!`.
+/// Returns advice after a semicolon if the file is a script of another language than the shell's, and does
+/// not begin with `#!`.
 ///
-/// `format_command` is given the interpreter and the quoted path, and returns what the user can write in place of the path.
+/// `format_command` is given the interpreter and the quoted path, and returns what the user can write in
+/// place of the path.
 pub(crate) fn advise_on_script(path: &Path, format_command: impl Fn(&str, &str) -> String) -> Option<String> {
     let (_, interpreter) =
         INTERPRETERS.iter().find(|(extension, _)| path.extension() == Some(extension.as_ref()))?;

@@ -1,16 +1,20 @@
-//! A counting semaphore. It limits the bytes in the queues between threads, and the open files of parallel runs.
+//! A counting semaphore.
+//! It limits the bytes in the queues between threads, and the open files of parallel runs.
 
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
 use super::lock;
 
-/// Maximum number of queued bytes for each direction of a process: enough for two lines of the maximum length.
+/// Maximum number of queued bytes for each direction of a process: enough for two lines of the maximum
+/// length.
 pub(super) const MAX_QUEUED_BYTES: usize = 2 * crate::node::wire::LONGEST_LINE;
 
-/// Fixed overhead in bytes that is charged for each queued line, so that many short lines also reach the limit.
+/// Fixed overhead in bytes that is charged for each queued line, so that many short lines also reach the
+/// limit.
 const LINE_OVERHEAD_BYTES: usize = 128;
 
-/// A counting semaphore. While nothing is reserved, it grants even an amount above the limit, which would otherwise block forever.
+/// A counting semaphore.
+/// While nothing is reserved, it grants even an amount above the limit, which would otherwise block forever.
 #[derive(Debug, Default)]
 pub(super) struct Semaphore(Arc<(Mutex<Usage>, Condvar)>);
 
@@ -69,7 +73,8 @@ impl Drop for Permit {
         let (usage, amount_freed) = &*self.semaphore.0;
         let mut usage = lock(usage);
         usage.reserved -= self.amount;
-        // Notify only if a thread waits, because the notification is the most expensive step of this function.
+        // Notify only if a thread waits, because the notification is the most expensive step of this
+        // function.
         if usage.waiter_count > 0 {
             amount_freed.notify_all();
         }

@@ -1,9 +1,10 @@
-//! Runs of a system file or `--client`: nodes are servers that speak no JSON, and client programs carry out the requests. All of them are traced.
+//! Runs of a system file or `--client`: nodes are servers that speak no JSON, and client programs carry out
+//! the requests. All of them are traced.
 //!
-//! [`Servers`] passes each event to its parts: [`Readiness`], [`Exits`], [`Clients`] and [`Checks`]. They share a [`Site`].
-//! The servers start in a simulation of their own (`boot`). The scenario's time 0 is its end, so its times do not depend on how
-//! long a start takes. Clients, their packets, and all packets before time 0 are events of an agenda, which the simulator merges
-//! with its own queue.
+//! [`Servers`] passes each event to its parts: [`Readiness`], [`Exits`], [`Clients`] and [`Checks`]. They
+//! share a [`Site`]. The servers start in a simulation of their own (`boot`). The scenario's time 0 is its
+//! end, so its times do not depend on how long a start takes. Clients, their packets, and all packets before
+//! time 0 are events of an agenda, which the simulator merges with its own queue.
 
 use std::fmt::Display;
 use std::sync::Mutex;
@@ -109,7 +110,8 @@ enum Event {
     Start(NodeId, u32),
     /// The action that is the fault with this index begins.
     Action(usize),
-    /// A node gets this timer. A tick lets it take a step, in which a reset or the command of `--exec` begins.
+    /// A node gets this timer.
+    /// A tick lets it take a step, in which a reset or the command of `--exec` begins.
     Timer(NodeId, Timer),
     /// The host of checks begins the present one.
     BeginCheck,
@@ -310,7 +312,8 @@ impl Servers {
             }
             (Event::Settled, _) => {
                 if !self.clients.has_only_failed_without_faults(&self.site) {
-                    // A client that owes a response has the same time as the servers, and its successor needs some, too.
+                    // A client that owes a response has the same time as the servers, and its successor needs
+                    // some, too.
                     let extra =
                         if self.site.deployment.clients.must_recover { RECOVERY_TIME } else { Span::ZERO };
                     self.site.timeline.repeats_until = self.site.timeline.recovery_deadline() + extra;
@@ -415,7 +418,8 @@ impl Nodes for Servers {
     }
 
     fn list_untouched_faults(&self, listed: &[Fault]) -> Vec<usize> {
-        // The outages of aimed faults and deviations are not listed, so a reactive fault may come earlier there.
+        // The outages of aimed faults and deviations are not listed, so a reactive fault may come earlier
+        // there.
         let find = |index: &usize| {
             listed.iter().take(index + 1).rposition(|fault| *fault == self.site.faults.list[*index])
         };

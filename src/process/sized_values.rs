@@ -1,7 +1,8 @@
-//! Values with a size, for external programs. The simulator only pretends that a value is large, but a program gets a text of that length.
+//! Values with a size, for external programs.
+//! The simulator only pretends that a value is large, but a program gets a text of that length.
 //!
-//! A text consists of the value's number, a `~`, and random letters. Such a text hardly compresses, and never occurs in a message by chance.
-//! So redundant copies can be counted without help from the program.
+//! A text consists of the value's number, a `~`, and random letters. Such a text hardly compresses, and never
+//! occurs in a message by chance. So redundant copies can be counted without help from the program.
 
 use super::Body;
 use super::external_node::is_packet;
@@ -30,8 +31,8 @@ pub(super) const MAX_TEXT_BYTES: usize = value::MAX_TEXT_BYTES - 1_000;
 /// Maximum length of the label at the start of a text, in characters. The label is the original value.
 const MAX_LABEL_CHARS: usize = 40;
 
-/// Returns the text that stands for a value, such as "17~kQzTbwXe..." for 17. Its length is the value's size, but is raised to fit
-/// [`MIN_LETTERS`] letters and capped at [`MAX_TEXT_BYTES`].
+/// Returns the text that stands for a value, such as "17~kQzTbwXe..." for 17. Its length is the value's size,
+/// but is raised to fit [`MIN_LETTERS`] letters and capped at [`MAX_TEXT_BYTES`].
 pub(super) fn to_sized_text(value: &Value, sizes: &ValueSizes) -> Value {
     let label: String = value.text().trim_matches('"').chars().take(MAX_LABEL_CHARS).collect();
     let mut text = format!("{label}{SEPARATOR}");
@@ -43,7 +44,8 @@ pub(super) fn to_sized_text(value: &Value, sizes: &ValueSizes) -> Value {
     Value::from_serialize(&text).expect("the text is shorter than the limit of values")
 }
 
-/// Returns an error message if at least half of these sizes are too large for a text, or if their total exceeds `max_read_bytes`.
+/// Returns an error message if at least half of these sizes are too large for a text, or if their total
+/// exceeds `max_read_bytes`.
 pub(crate) fn size_error(sizes: &[ByteSize], max_read_bytes: usize) -> Option<String> {
     let megabytes = |bytes: u64| format!("{:.1} MB", bytes as f64 / 1e6);
     let oversized_count = sizes.iter().filter(|size| size.as_bytes() > MAX_TEXT_BYTES as u64).count();
@@ -77,12 +79,14 @@ pub(crate) struct CopyCounter {
     ever_known_values: IndexSet<(NodeId, usize)>,
     first_copies: u64,
     redundant_copies: u64,
-    /// Whether nodes have used sockets. Copies then cannot be counted, because a value may be split across packets.
+    /// Whether nodes have used sockets.
+    /// Copies then cannot be counted, because a value may be split across packets.
     has_packets: bool,
 }
 
 impl CopyCounter {
-    /// Sets the [`FIGURES`] of a run, and adds a row to its report. Does nothing if no message contained a value, or if nodes used sockets.
+    /// Sets the [`FIGURES`] of a run, and adds a row to its report.
+    /// Does nothing if no message contained a value, or if nodes used sockets.
     pub(crate) fn add_figures(&self, summary: &mut Summary) {
         let CopyCounter { first_copies, redundant_copies, .. } = *self;
         if first_copies == 0 || self.has_packets {

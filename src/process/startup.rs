@@ -13,7 +13,8 @@ pub(super) enum StartupRound {
 }
 
 impl StartupRound {
-    /// Returns the type of the round's request, and the kind of violation for a node that does not answer the request.
+    /// Returns the type of the round's request, and the kind of violation for a node that does not answer the
+    /// request.
     pub(super) fn request_and_violation(self) -> (&'static str, ViolationKind) {
         match self {
             StartupRound::Init => ("init", ViolationKind::HangsAtInit),
@@ -32,7 +33,8 @@ pub(super) enum StartupStage {
     AwaitsTopology,
     /// The node accepts requests.
     Ready,
-    /// The node has given a wrong answer to `init` or `topology`. The answer is reported, and the runner does not wait for the node.
+    /// The node has given a wrong answer to `init` or `topology`.
+    /// The answer is reported, and the runner does not wait for the node.
     Failed,
 }
 

@@ -1,6 +1,8 @@
-//! What a node's process writes to stderr: its lines for the logs of the run, the last lines for reports, and the line that names an error.
+//! What a node's process writes to stderr: its lines for the logs of the run, the last lines for reports, and
+//! the line that names an error.
 //!
-//! Stderr is a pipe that is read in the same way whether or not anything is logged, so a program cannot tell the difference.
+//! Stderr is a pipe that is read in the same way whether or not anything is logged, so a program cannot tell
+//! the difference.
 
 use std::io::Read;
 use std::sync::Arc;
@@ -21,7 +23,8 @@ const MAX_CHUNK_BYTES: usize = 1 << 13;
 /// Number of stderr lines that are kept for the report. Maelstrom keeps as many.
 const TAIL_LINES: usize = 32;
 
-/// Maximum number of stderr bytes that are kept while the process is not assigned to a node. Beyond it, the older half is left out.
+/// Maximum number of stderr bytes that are kept while the process is not assigned to a node.
+/// Beyond it, the older half is left out.
 const MAX_UNASSIGNED_BYTES: usize = 1 << 20;
 
 /// Where the stderr of a process goes.
@@ -62,7 +65,8 @@ pub(super) fn log_message(sink: Option<&dyn LogSink>, now: Time, kind: LineKind,
     }
 }
 
-/// Reads stderr to its end, so that the process never blocks on it. `clock` gives the time of each line. Returns the last non-empty lines.
+/// Reads stderr to its end, so that the process never blocks on it. `clock` gives the time of each line.
+/// Returns the last non-empty lines.
 pub(super) fn copy_stderr(
     mut stderr: impl Read,
     destination: Destination,
@@ -80,7 +84,8 @@ pub(super) fn copy_stderr(
     stderr_log.last_lines()
 }
 
-/// Stderr of a process: passed on line by line, with the last lines kept in memory. A fork gets a clone of that of its template.
+/// Stderr of a process: passed on line by line, with the last lines kept in memory.
+/// A fork gets a clone of that of its template.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StderrLog {
     /// `None` while the process is not assigned to a node.
@@ -102,7 +107,8 @@ pub(crate) struct StderrLog {
     is_mid_line: bool,
 }
 
-/// The last non-empty lines of stderr, as they were written. A clone costs much less than their texts, so one can be taken in every step.
+/// The last non-empty lines of stderr, as they were written.
+/// A clone costs much less than their texts, so one can be taken in every step.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tail(Arc<Vec<Vec<u8>>>);
 
@@ -154,7 +160,8 @@ impl StderrLog {
         }
     }
 
-    /// Ends the handling of an input in virtual time. A line without its newline is passed on, because its rest would have a later time.
+    /// Ends the handling of an input in virtual time.
+    /// A line without its newline is passed on, because its rest would have a later time.
     pub(super) fn end_step(&mut self) {
         self.end_line();
         self.step_lines = 0;
@@ -219,7 +226,8 @@ impl StderrLog {
         self.open_line.clear();
     }
 
-    /// Adds the current line to `tail`, even if the line is incomplete. Long lines are truncated at the front.
+    /// Adds the current line to `tail`, even if the line is incomplete.
+    /// Long lines are truncated at the front.
     fn extend_tail(&mut self) {
         let chunk = std::mem::take(&mut self.partial_line);
         if chunk.is_empty() {
@@ -245,7 +253,8 @@ impl StderrLog {
         }
     }
 
-    /// Returns the lines that the program has written since the last call, if any of these lines looks like an error.
+    /// Returns the lines that the program has written since the last call, if any of these lines looks like
+    /// an error.
     pub(super) fn take_error(&mut self) -> Option<Vec<String>> {
         let count = std::mem::take(&mut self.unchecked_lines);
         let lines = &self.tail.0[self.tail.0.len().saturating_sub(count)..];
@@ -270,7 +279,8 @@ impl StderrLog {
     }
 }
 
-/// Returns the index of the line that a full tail gives up: the oldest, unless that is an error and a long stack trace can be shortened.
+/// Returns the index of the line that a full tail gives up: the oldest, unless that is an error and a long
+/// stack trace can be shortened.
 fn find_dispensable_line(tail: &[Vec<u8>]) -> usize {
     if !looks_like_error(String::from_utf8_lossy(&tail[0]).trim_end()) {
         return 0;

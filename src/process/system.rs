@@ -1,6 +1,7 @@
 //! What runs where in virtual time: the programs on the nodes, their clients, and the machines that they get.
 //!
-//! A [`System`] only describes. The command line fills it, and a run asks it what each node runs and when that node is ready.
+//! A [`System`] only describes.
+//! The command line fills it, and a run asks it what each node runs and when that node is ready.
 
 use std::ffi::OsStr;
 use std::path::Path;

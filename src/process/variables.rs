@@ -1,8 +1,9 @@
 //! The environment variables of a program in virtual time.
 //!
-//! Runtimes copy all variables to their heap, so each one shifts addresses and the moment of a garbage collection. By default a program
-//! gets the user's variables, on which it may rely, but none that only describes the shell, the terminal, the locale or the session.
-//! A clean environment has the same names and lengths in every shell.
+//! Runtimes copy all variables to their heap, so each one shifts addresses and the moment of a garbage
+//! collection. By default a program gets the user's variables, on which it may rely, but none that only
+//! describes the shell, the terminal, the locale or the session. A clean environment has the same names and
+//! lengths in every shell.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
@@ -15,7 +16,8 @@ type PathMap<'a> = &'a dyn Fn(&Path) -> Option<PathBuf>;
 
 /// Names of the variables that are removed. A `*` at the end stands for any text.
 ///
-/// Many containers set PYTHONUNBUFFERED. It changes how often `print` reads the clock, and lets another thread write before the newline.
+/// Many containers set PYTHONUNBUFFERED.
+/// It changes how often `print` reads the clock, and lets another thread write before the newline.
 const SESSION_VARIABLES: &str = "_ SHLVL OLDPWD PS1 PS2 PS4 PROMPT_COMMAND HISTSIZE HISTFILE HISTFILESIZE HISTCONTROL MAIL \
     MOTD_SHOWN EDITOR VISUAL PAGER LESS LESSOPEN LESSCLOSE LS_COLORS LSCOLORS ZSH STARSHIP_* ATUIN_* DIRENV_* \
     TERM_PROGRAM TERM_PROGRAM_VERSION TERM_SESSION_ID TERMCAP COLORTERM COLORFGBG COLUMNS LINES GPG_TTY TMUX TMUX_PANE STY WINDOWID \
@@ -51,7 +53,8 @@ pub(crate) struct ChosenVariables {
 }
 
 impl ChosenVariables {
-    /// Returns the choice with PYTHONUNBUFFERED, if the user has set that variable and it is removed although no option asks for that.
+    /// Returns the choice with PYTHONUNBUFFERED, if the user has set that variable and it is removed although
+    /// no option asks for that.
     pub(super) fn with_withheld_unbuffered_python(&self) -> Option<ChosenVariables> {
         const NAME: &str = "PYTHONUNBUFFERED";
         let is_named = self.inherited.contains(NAME) || self.assigned.iter().any(|(name, _)| name == NAME);
@@ -69,7 +72,8 @@ impl ChosenVariables {
         })
     }
 
-    /// Returns the names of the variables that a program inherits from this process, apart from those that every clean environment has.
+    /// Returns the names of the variables that a program inherits from this process, apart from those that
+    /// every clean environment has.
     pub(crate) fn inherited_names(&self) -> BTreeSet<String> {
         self.list_inherited().map(|(name, _)| name.to_string_lossy().into_owned()).collect()
     }
@@ -79,7 +83,8 @@ impl ChosenVariables {
         self.environment_with_paths(own, &|_| None)
     }
 
-    /// Like [`environment`](Self::environment), for a program that sees some paths elsewhere. `to_shown` converts those.
+    /// Like [`environment`](Self::environment), for a program that sees some paths elsewhere.
+    /// `to_shown` converts those.
     pub(super) fn environment_with_paths(&self, own: &[(&str, &str)], to_shown: PathMap<'_>) -> Environment {
         let to_owned = |(name, value): &(&str, &str)| (OsString::from(name), OsString::from(value));
         let mut variables: Environment = FIXED_VARIABLES.iter().map(to_owned).collect();
@@ -111,7 +116,8 @@ fn convert_paths(value: &OsStr, to_shown: PathMap<'_>) -> OsString {
     std::env::join_paths(std::env::split_paths(value).map(convert)).unwrap_or_else(|_| value.to_owned())
 }
 
-/// Returns `PATH` and `HOME` with their meaning, but with slashes at the end, so that their lengths are the same for most users.
+/// Returns `PATH` and `HOME` with their meaning, but with slashes at the end, so that their lengths are the
+/// same for most users.
 fn padded_folders(to_shown: PathMap<'_>) -> [(OsString, OsString); 2] {
     let pad = |name: &str, default: &str, suffix: &str, alignment: usize| {
         let mut value = convert_paths(&std::env::var_os(name).unwrap_or_else(|| default.into()), to_shown);
@@ -129,7 +135,8 @@ fn with_slashes(mut path: OsString, alignment: usize) -> OsString {
 
 /// Sorts the variables of a command, and pads them, so that they and the arguments have a fixed total size.
 ///
-/// Both are stored on the stack, so their size shifts stack addresses, from which some programs seed random numbers.
+/// Both are stored on the stack, so their size shifts stack addresses, from which some programs seed random
+/// numbers.
 pub(super) fn pad_stack(node: &mut std::process::Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
     /// The total size in bytes is rounded up to a multiple of this.
@@ -137,7 +144,8 @@ pub(super) fn pad_stack(node: &mut std::process::Command) {
     let mut variables: Environment = std::env::vars_os().collect();
     variables.extend(node.get_envs().filter_map(|(name, value)| Some((name.to_owned(), value?.to_owned()))));
     variables.remove(OsStr::new(PADDING));
-    // Each string takes a NUL terminator and a pointer. The program's path is stored a second time, without a pointer.
+    // Each string takes a NUL terminator and a pointer.
+    // The program's path is stored a second time, without a pointer.
     let stack_size = |length: usize| length + 1 + size_of::<usize>();
     let mut length = stack_size(node.get_program().len()) + node.get_program().len();
     node.get_args().for_each(|argument| length += stack_size(argument.len()));

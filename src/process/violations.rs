@@ -1,5 +1,5 @@
-//! Violations of the process protocol by nodes. Each kind is reported once, with the number of occurrences, the nodes, and what Maelstrom
-//! would do.
+//! Violations of the process protocol by nodes.
+//! Each kind is reported once, with the number of occurrences, the nodes, and what Maelstrom would do.
 
 use std::mem::discriminant;
 
@@ -35,7 +35,8 @@ rumormill_core::identifiers! {
         HangsAtInit = "hangs at init",
         HangsAtTopology = "hangs at topology",
         RefusesToStart = "refuses to start",
-        /// An invalid line during startup. Maelstrom then ignores the node's output, so the startup never completes.
+        /// An invalid line during startup.
+        /// Maelstrom then ignores the node's output, so the startup never completes.
         RefusedAtStart = "refused at start",
         Floods = "floods",
         MessageStorm = "message storm",
@@ -74,14 +75,16 @@ rumormill_core::identifiers! {
         FatalSignal = "fatal signal",
         /// A line matches a pattern of `logs.never`.
         ForbiddenLine = "forbidden log line",
-        /// A client program has printed something else than a response, has broken a limit, or does not exist.
+        /// A client program has printed something else than a response, has broken a limit, or does not
+        /// exist.
         BadClient = "faulty client",
         /// Requests of client programs have failed, and none has succeeded.
         NoSuccess = "no request succeeded",
     }
 }
 
-/// All violations of the process protocol in a run, one entry for each kind, in the order of their first occurrence.
+/// All violations of the process protocol in a run, one entry for each kind, in the order of their first
+/// occurrence.
 #[derive(Debug, Default)]
 pub(crate) struct ViolationLog(Vec<ViolationGroup>);
 
@@ -169,7 +172,8 @@ impl ViolationKind {
         }
     }
 
-    /// Returns the kind to report during startup. Maelstrom aborts the test if it has to ignore a node that is starting.
+    /// Returns the kind to report during startup.
+    /// Maelstrom aborts the test if it has to ignore a node that is starting.
     pub(super) fn during_startup(self) -> ViolationKind {
         if self.maelstrom_behaviour() == MaelstromBehaviour::Mutes {
             ViolationKind::RefusedAtStart
@@ -206,7 +210,8 @@ pub(crate) fn is_start_failure(problem: &Problem) -> bool {
     )
 }
 
-/// Returns whether a problem means that a server's threads kept virtual time from passing. They may poll, or be in an endless loop.
+/// Returns whether a problem means that a server's threads kept virtual time from passing.
+/// They may poll, or be in an endless loop.
 pub(crate) fn is_spin(problem: &Problem) -> bool {
     ViolationKind::from_id(&problem.kind) == Some(ViolationKind::Spins)
 }
@@ -216,8 +221,8 @@ pub(crate) fn is_caused_by_slowness(problem: &Problem) -> bool {
     matches!(ViolationKind::from_id(&problem.kind), Some(ViolationKind::DoesNotRead | ViolationKind::Late))
 }
 
-/// Returns whether Maelstrom ignores all further output of a node after a problem. A problem that is not a violation, such as a livelock,
-/// counts too, because it also makes Maelstrom's verdict unpredictable.
+/// Returns whether Maelstrom ignores all further output of a node after a problem. A problem that is not a
+/// violation, such as a livelock, counts too, because it also makes Maelstrom's verdict unpredictable.
 pub(super) fn maelstrom_mutes(problem: &Problem) -> bool {
     ViolationKind::from_id(&problem.kind)
         .is_none_or(|kind| kind.maelstrom_behaviour() == MaelstromBehaviour::Mutes)
@@ -251,7 +256,8 @@ impl MaelstromBehaviour {
 }
 
 impl ViolationLog {
-    /// Records a violation. `text` is a sentence without its subject, such as "closed its stdin". Reports put the node's name before it.
+    /// Records a violation. `text` is a sentence without its subject, such as "closed its stdin".
+    /// Reports put the node's name before it.
     pub(super) fn add(&mut self, node: NodeId, time: Time, kind: ViolationKind, text: String) {
         self.add_sentence(node, time, kind, format!("at {}, {node} {text}", format_time(time)));
     }

@@ -1,16 +1,21 @@
-//! Runs external programs as nodes in virtual time. A program receives one input at a time, and the simulation continues only when the
-//! program has handled it. There are two ways to detect that the program has handled an input.
+//! Runs external programs as nodes in virtual time. A program receives one input at a time, and the
+//! simulation continues only when the program has handled it. There are two ways to detect that the program
+//! has handled an input.
 //!
 //! Tracing (`traced`): the program gets exactly the lines that Maelstrom writes, and is observed with ptrace.
 //!
 //! Lockstep protocol (`lockstep`): the program itself reports that it has handled the input.
 //! - `init` has a field `"lockstep": 1`, which the program repeats in `init_ok`.
-//! - Each line carries the time (`at`, in milliseconds on the node's clock) and a seed for random choices (`seed`).
-//! - After each line the program prints its messages, and then sends `done` to `lockstep`, with the timers that it sets and cancels.
+//! - Each line carries the time (`at`, in milliseconds on the node's clock) and a seed for random choices
+//!   (`seed`).
+//! - After each line the program prints its messages, and then sends `done` to `lockstep`, with the timers
+//!   that it sets and cancels.
 //! - An expired timer arrives as a message from `lockstep`.
-//! - With `"reset": true` in `init_ok`, the program promises to drop all state at a later `init`. Its process is then reused.
+//! - With `"reset": true` in `init_ok`, the program promises to drop all state at a later `init`.
+//!   Its process is then reused.
 //!
-//! `probe` checks whether a program may speak the lockstep protocol. The program's answer to `init` then shows whether it does.
+//! `probe` checks whether a program may speak the lockstep protocol.
+//! The program's answer to `init` then shows whether it does.
 
 use std::fmt;
 use std::io;
@@ -85,18 +90,21 @@ pub(super) use nodes::SharedRunState;
 pub enum UnsupportedProgram {
     /// The process cannot be spawned.
     NotStarted(io::Error),
-    /// The program does not behave as required. The text is printed after the program's name: "cannot have simulated sockets: ...".
+    /// The program does not behave as required.
+    /// The text is printed after the program's name: "cannot have simulated sockets: ...".
     Unready(String),
 }
 
-/// Why a process did not get as far as reading its first line. Unlike [`UnsupportedProgram`], it says whether the program is to blame.
+/// Why a process did not get as far as reading its first line.
+/// Unlike [`UnsupportedProgram`], it says whether the program is to blame.
 #[derive(Debug)]
 pub(crate) enum StartError {
     /// The process cannot be spawned.
     NotStarted(io::Error),
     /// The process has exited. The text is printed after the program's name.
     Exited(String, ProcessEnd),
-    /// The process cannot be traced, or does not wait for input. The text is printed after the program's name.
+    /// The process cannot be traced, or does not wait for input.
+    /// The text is printed after the program's name.
     Unready(String),
 }
 
@@ -108,7 +116,8 @@ pub(crate) struct PreparationError {
 }
 
 impl StartError {
-    /// Returns the error for a start that is not tried, because the system has refused an earlier one with `error`.
+    /// Returns the error for a start that is not tried, because the system has refused an earlier one with
+    /// `error`.
     fn repeating(error: &io::Error) -> StartError {
         StartError::NotStarted(io::Error::from_raw_os_error(error.raw_os_error().unwrap_or_default()))
     }
@@ -136,7 +145,8 @@ impl fmt::Display for UnsupportedProgram {
 #[derive(Debug)]
 pub struct ProgramPool {
     system: System,
-    /// May stay unset until the first run, because it can take an `init` to find out whether the program speaks the lockstep protocol.
+    /// May stay unset until the first run, because it can take an `init` to find out whether the program
+    /// speaks the lockstep protocol.
     launcher: OnceLock<Box<dyn Launcher>>,
     /// The result of tracing a first process. Kept only until `launcher` is set.
     probe: Mutex<Option<Result<Probe, StartError>>>,
@@ -163,7 +173,8 @@ pub(super) trait Launcher: fmt::Debug + Send + Sync {
     /// Creates the nodes of a run.
     fn begin_run(&'static self, run: RunState, setup: Setup<ExternalNode>, scenario: &Scenario) -> BegunRun;
 
-    /// Runs the command of a system file that prints this many requests for a scenario. Only traced programs can have one.
+    /// Runs the command of a system file that prints this many requests for a scenario.
+    /// Only traced programs can have one.
     fn print_requests(
         &self,
         _: &System,
@@ -193,7 +204,8 @@ pub(super) trait Launcher: fmt::Debug + Send + Sync {
     }
 }
 
-/// The setup of a run with its nodes as the configuration, and the problem that has stopped their boot, if any.
+/// The setup of a run with its nodes as the configuration, and the problem that has stopped their boot, if
+/// any.
 pub(super) type BegunRun = (Setup<ExternalNode>, Option<Problem>);
 
 /// What a traced process has shown before its first input.
@@ -215,7 +227,8 @@ impl Probe {
 impl ProgramPool {
     /// Creates the pool, and starts one process to probe the program.
     ///
-    /// `arguments` are the command-line options that select this program. Reports repeat them in the commands that they suggest.
+    /// `arguments` are the command-line options that select this program.
+    /// Reports repeat them in the commands that they suggest.
     ///
     /// # Errors
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
@@ -225,8 +238,8 @@ impl ProgramPool {
 
     rumormill_core::former_name!(gather => spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram>);
 
-    /// Like [`spawn_and_probe`](ProgramPool::spawn_and_probe), but the program's UDP and TCP sockets use the simulated network.
-    /// Every process is traced.
+    /// Like [`spawn_and_probe`](ProgramPool::spawn_and_probe), but the program's UDP and TCP sockets use the
+    /// simulated network. Every process is traced.
     ///
     /// # Errors
     /// As for `spawn_and_probe`, and also if the system cannot simulate sockets.
@@ -265,7 +278,8 @@ impl ProgramPool {
                 pool.files_per_node += probe.process_count;
                 pool.launcher = probe.into_launcher(&pool.system).into();
             }
-            // Only the answer to `init` shows whether the program speaks lockstep. `init` lists the nodes, which are not known yet.
+            // Only the answer to `init` shows whether the program speaks lockstep.
+            // `init` lists the nodes, which are not known yet.
             probe => pool.probe = Mutex::new(Some(probe)),
         }
         Ok(pool)
@@ -298,7 +312,8 @@ impl ProgramPool {
         std::mem::replace(&mut lock(&self.inspection), inspection)
     }
 
-    /// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED. It then needs a pool with that variable.
+    /// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED.
+    /// It then needs a pool with that variable.
     pub(crate) fn needs_unbuffered_python(&self) -> bool {
         let probe = lock(&self.probe);
         let launcher = self.launcher.get().or(probe.iter().flatten().map(|probe| &probe.launcher).next());
@@ -317,7 +332,8 @@ impl ProgramPool {
         self.launcher.get().is_some_and(|launcher| launcher.is_restricted())
     }
 
-    /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with `judge`.
+    /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with
+    /// `judge`.
     pub fn as_protocol(
         &'static self,
         protocol: &'static dyn Protocol,

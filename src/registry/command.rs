@@ -1,4 +1,5 @@
-//! The workload `command`, for systems that fit no other: each client runs a program once, and its exit status decides.
+//! The workload `command`, for systems that fit no other: each client runs a program once, and its exit
+//! status decides.
 //!
 //! This module does not know how the program runs. To the judge, a run of it is one request.
 

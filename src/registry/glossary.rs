@@ -1,7 +1,8 @@
-//! Generates the glossary: a Markdown page that describes every figure, setting, fault and key of the scenario file.
+//! Generates the glossary: a Markdown page that describes every figure, setting, fault and key of the
+//! scenario file.
 //!
-//! Descriptions of figures come from the `METRICS` lists. All other descriptions are doc comments, read from the JSON [schema].
-//! What several protocols or workloads share is described once.
+//! Descriptions of figures come from the `METRICS` lists. All other descriptions are doc comments, read from
+//! the JSON [schema]. What several protocols or workloads share is described once.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -107,7 +108,8 @@ pub fn glossary(protocols: &Protocols) -> String {
 struct Written<T>(Vec<(T, String)>);
 
 impl<T: Clone + PartialEq> Written<T> {
-    /// Writes references for the items that an earlier section describes, and returns those that the section `title` must describe.
+    /// Writes references for the items that an earlier section describes, and returns those that the section
+    /// `title` must describe.
     fn refer_to_earlier(
         &mut self,
         page: &mut String,
@@ -131,7 +133,8 @@ impl<T: Clone + PartialEq> Written<T> {
     }
 }
 
-/// Writes the "Figures" section: one table per group of workloads with the same figures, then the figures common to all runs.
+/// Writes the "Figures" section: one table per group of workloads with the same figures, then the figures
+/// common to all runs.
 fn write_figures(page: &mut String, protocols: &Protocols) {
     page.push_str(
         "\n## Figures\n\n`expect`, `--figures` and `--json` use these names. In JSON and CSV, durations are in \
@@ -170,7 +173,8 @@ fn write_figures(page: &mut String, protocols: &Protocols) {
 const BYTES_NOTE: &str = "The bytes of a message are the length of its line in Maelstrom's format, with the end of the line. Messages that the network loses \
      count as sent, and its duplicates count again.";
 
-/// Writes the paragraph `definitions` (which may be empty), and a Markdown table with a row for each series of figures.
+/// Writes the paragraph `definitions` (which may be empty), and a Markdown table with a row for each series
+/// of figures.
 fn write_figure_table(page: &mut String, definitions: &str, figures: &[Figure]) {
     if !definitions.is_empty() {
         _ = writeln!(page, "\n{definitions}");
@@ -194,7 +198,8 @@ fn write_figure_table(page: &mut String, definitions: &str, figures: &[Figure]) 
     }
 }
 
-/// Returns the name of a figure without its quantile, such as `lag` for `lag_p99` and `lag_max`. `None` if it is not a quantile.
+/// Returns the name of a figure without its quantile, such as `lag` for `lag_p99` and `lag_max`.
+/// `None` if it is not a quantile.
 fn series_name(figure: &Figure) -> Option<&'static str> {
     let (name, suffix) = figure.name.rsplit_once('_')?;
     (suffix == "max" || suffix.trim_start_matches('p').parse::<u32>().is_ok()).then_some(name)
@@ -234,7 +239,8 @@ fn write_settings(page: &mut String, settings: &[DocumentedSetting]) {
     }
 }
 
-/// Writes a Markdown list of the variants in an enum's JSON Schema. A variant's name is its `const` or, if it has data, its only key.
+/// Writes a Markdown list of the variants in an enum's JSON Schema.
+/// A variant's name is its `const` or, if it has data, its only key.
 fn write_variants(page: &mut String, schema: &Value) {
     for variant in schema["oneOf"].as_array().into_iter().flatten() {
         let key =

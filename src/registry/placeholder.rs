@@ -1,4 +1,5 @@
-//! The protocol that a scenario names if only programs can serve its workload. The shrinker uses it as the example of a correct system.
+//! The protocol that a scenario names if only programs can serve its workload.
+//! The shrinker uses it as the example of a correct system.
 
 use std::marker::PhantomData;
 

@@ -1,7 +1,8 @@
-//! The workload `requests`: the system file has templates or a command for the requests, and its checks judge the responses.
+//! The workload `requests`: the system file has templates or a command for the requests, and its checks judge
+//! the responses.
 //!
-//! So this module draws no request, and knows what none of them means. It only demands that the final requests succeed,
-//! and some of the others.
+//! So this module draws no request, and knows what none of them means.
+//! It only demands that the final requests succeed, and some of the others.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -30,7 +31,8 @@ use crate::workload::{
 /// Maximum length of a request or a response in a report, in characters.
 const MAX_TEXT_CHARS: usize = 160;
 
-/// Minimum number of failed requests that leave a run without a verdict. A fixed server may be right to refuse the few of a shrunk failure.
+/// Minimum number of failed requests that leave a run without a verdict.
+/// A fixed server may be right to refuse the few of a shrunk failure.
 const MIN_FAILED_REQUESTS: usize = 3;
 
 /// The workload.
@@ -85,7 +87,8 @@ impl Workload for Requests {
         Vec::new()
     }
 
-    /// No request is known to be harmless, so before the checks only the readiness of the servers is awaited. Probes follow them.
+    /// No request is known to be harmless, so before the checks only the readiness of the servers is awaited.
+    /// Probes follow them.
     fn recovery_plan(_: &Load, _: &[EntryOf<Self>]) -> Option<RecoveryPlan<AnyBody, AnyBody>> {
         Some(RecoveryPlan::default())
     }
@@ -162,7 +165,8 @@ fn quote_http_error(entry: &EntryOf<Requests>) -> String {
     String::new()
 }
 
-/// Describes a load that has stopped succeeding for good, if several of its failures came before the first fault.
+/// Describes a load that has stopped succeeding for good, if several of its failures came before the first
+/// fault.
 ///
 /// After a success, a refusal may be right, as when a shop is sold out. So then only other failures count,
 /// and only at nodes that have served: a follower may fail every request.

@@ -1,4 +1,5 @@
-//! Keeps the text of nodes and users from giving commands to GitHub Actions, which looks for them in both stdout and stderr.
+//! Keeps the text of nodes and users from giving commands to GitHub Actions, which looks for them in both
+//! stdout and stderr.
 
 use std::borrow::Cow;
 use std::sync::LazyLock;
@@ -10,7 +11,8 @@ pub(crate) fn is_running_actions() -> bool {
     *IS_SET
 }
 
-/// Escapes what the runner would take for a command: `::` at the start of a line, and `##[` anywhere. JSON keeps its meaning.
+/// Escapes what the runner would take for a command: `::` at the start of a line, and `##[` anywhere.
+/// JSON keeps its meaning.
 pub(crate) fn escape_commands(text: &str) -> Cow<'_, str> {
     if !is_running_actions() {
         return Cow::Borrowed(text);

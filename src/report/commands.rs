@@ -7,8 +7,8 @@ use crate::base::text::shell_word;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
-/// The values of `--env` that set a secret of the built-in HTTP client, such as "PASSWORD=x". Like the path of the program,
-/// they belong to the command line of this process.
+/// The values of `--env` that set a secret of the built-in HTTP client, such as "PASSWORD=x".
+/// Like the path of the program, they belong to the command line of this process.
 static SECRET_OPTIONS: OnceLock<Vec<String>> = OnceLock::new();
 
 pub(crate) fn set_secret_options(options: Vec<String>) {
@@ -21,7 +21,8 @@ pub(crate) fn to_public_option(option: &str) -> &str {
     option.split_once('=').map_or(option, |(name, _)| if is_secret { name } else { option })
 }
 
-/// Returns a text or JSON with shell commands as files have it. Only the terminal shows the secrets that the user has typed.
+/// Returns a text or JSON with shell commands as files have it.
+/// Only the terminal shows the secrets that the user has typed.
 pub(crate) fn without_secrets(text: &str) -> String {
     let mut text = text.to_owned();
     for option in SECRET_OPTIONS.get().into_iter().flatten() {
@@ -40,7 +41,8 @@ pub(crate) fn program_path() -> String {
     shell_word(&from_os(&path))
 }
 
-/// Returns the shell command that runs a scenario, with `--bin` if it needs a program. `args` are the scenario and its options, quoted.
+/// Returns the shell command that runs a scenario, with `--bin` if it needs a program.
+/// `args` are the scenario and its options, quoted.
 pub(crate) fn run_command(protocol: &dyn Protocol, scenario: &Scenario, args: &str) -> String {
     format_run_command(args, if scenario.program.is_some() { protocol.arguments().trim() } else { "" })
 }

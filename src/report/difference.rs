@@ -1,7 +1,8 @@
 //! Explains why Maelstrom's verdict differs from the strict one.
 //!
-//! If Maelstrom gives no pass, one of its checkers has a reason, and the judge reports that of the workload's checker. If it gives a pass,
-//! the reason is the strict rule that it lacks, which follows from the kind of the worst problem.
+//! If Maelstrom gives no pass, one of its checkers has a reason, and the judge reports that of the workload's
+//! checker. If it gives a pass, the reason is the strict rule that it lacks, which follows from the kind of
+//! the worst problem.
 
 use rumormill_core::internal::{ProblemKind, Remark, kinds_without_success};
 
@@ -10,7 +11,8 @@ use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::workload::Verdict;
 
-/// Returns a clause that continues "Maelstrom says fail, since". `None` if the verdicts agree, or if Maelstrom would give none.
+/// Returns a clause that continues "Maelstrom says fail, since".
+/// `None` if the verdicts agree, or if Maelstrom would give none.
 pub(super) fn explain(scenario: &Scenario, summary: &Summary) -> Option<String> {
     let maelstrom = map::verdict(scenario, summary);
     let is_comparable = summary.is_in_maelstrom && !summary.programs.has_client_programs;

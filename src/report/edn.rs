@@ -1,8 +1,9 @@
-//! Converts the JSON results to EDN, in Maelstrom's layout: a collection that fits into 70 columns stays on one line, and a longer
-//! one gets a line for each element. This module knows some keys of the results, but none of the Rust types of a run.
+//! Converts the JSON results to EDN, in Maelstrom's layout: a collection that fits into 70 columns stays on
+//! one line, and a longer one gets a line for each element. This module knows some keys of the results, but
+//! none of the Rust types of a run.
 //!
-//! Keys become keywords, and durations become milliseconds. Values from clients and nodes are printed as they were
-//! written, without parsing their numbers, so every value can be printed.
+//! Keys become keywords, and durations become milliseconds. Values from clients and nodes are printed as they
+//! were written, without parsing their numbers, so every value can be printed.
 //!
 //! Long lists are truncated. Their lengths are reported as separate figures, and `--json` has all elements.
 
@@ -71,7 +72,8 @@ enum Edn {
 type Element = (Option<Edn>, Edn);
 
 impl Edn {
-    /// Converts any part of the JSON results. `key` is the JSON key above it, which selects units and collection types.
+    /// Converts any part of the JSON results.
+    /// `key` is the JSON key above it, which selects units and collection types.
     fn from_json(json: &str, key: &str) -> Edn {
         if VALUE_KEYS.contains(&key) {
             return Edn::convert_value(json, key);
@@ -99,16 +101,19 @@ impl Edn {
         let mut used_keywords = IndexSet::default();
         let mut entries = Vec::new();
         for (name, value) in fields.iter().filter(|(name, _)| !OMITTED_KEYS.contains(&name.as_str())) {
-            // Two JSON keys can map to the same keyword (`a_b`, `a-b`). The second one is then written as a string.
+            // Two JSON keys can map to the same keyword (`a_b`, `a-b`).
+            // The second one is then written as a string.
             let edn_key = if used_keywords.insert(keyword(name)) { keyword(name) } else { quoted(name) };
-            // In a map of quantiles the keys are numbers, so the unit comes from the parent key, such as `latencies_ns`.
+            // In a map of quantiles the keys are numbers, so the unit comes from the parent key, such as
+            // `latencies_ns`.
             let value_key = if is_number(name) { parent_key } else { name };
             entries.push((Some(Edn::Scalar(edn_key)), Edn::from_json(value.get(), value_key)));
         }
         Edn::Collection("{", entries, "}")
     }
 
-    /// Converts a value from a client or node, or a list of such values. `key` selects the type of the collection.
+    /// Converts a value from a client or node, or a list of such values.
+    /// `key` selects the type of the collection.
     fn convert_value(json: &str, key: &str) -> Edn {
         let items = match serde_json::from_str::<Vec<&RawValue>>(json) {
             Ok(items) if !VECTOR_KEYS.contains(&key) => items,
@@ -154,7 +159,8 @@ impl Edn {
         }
     }
 
-    /// Pretty-prints this form, starting at `column`: on one line if it fits, or else with one element per line.
+    /// Pretty-prints this form, starting at `column`: on one line if it fits, or else with one element per
+    /// line.
     fn write(&self, column: usize, text: &mut String) {
         let line = self.to_line();
         let Edn::Collection(open, elements, close) = self else { return text.push_str(&line) };
@@ -175,7 +181,8 @@ impl Edn {
     }
 }
 
-/// Converts a key to a keyword. A number (a quantile) stays a number, and a key that is not a valid keyword becomes a string.
+/// Converts a key to a keyword.
+/// A number (a quantile) stays a number, and a key that is not a valid keyword becomes a string.
 fn keyword(key: &str) -> String {
     match key {
         _ if is_number(key) => key.to_owned(),
@@ -188,7 +195,8 @@ fn keyword(key: &str) -> String {
     }
 }
 
-/// Converts a scalar to EDN. Depending on `key`, a string becomes a keyword, and nanoseconds become milliseconds.
+/// Converts a scalar to EDN.
+/// Depending on `key`, a string becomes a keyword, and nanoseconds become milliseconds.
 fn convert_scalar(json: &str, key: &str) -> String {
     if let Ok(text) = serde_json::from_str::<String>(json)
         && KEYWORD_KEYS.contains(&key)
@@ -311,8 +319,8 @@ mod tests {
         }
     }
 
-    /// Returns the rest after one EDN form. Panics if there is none. The grammar is that of the EDN specification, without tags and
-    /// comments.
+    /// Returns the rest after one EDN form. Panics if there is none.
+    /// The grammar is that of the EDN specification, without tags and comments.
     fn after_form(edn: &str) -> &str {
         let edn = edn.trim_start_matches([' ', ',', '\n']);
         let (edn, is_set) = (edn.strip_prefix('#').unwrap_or(edn), edn.starts_with('#'));

@@ -1,6 +1,7 @@
 //! Finds the error in the last lines of a program's log, and chooses the lines that a report quotes.
 //!
-//! This module knows how runtimes print errors and stack traces, but no program. docs/reference/logs.md states its rules.
+//! This module knows how runtimes print errors and stack traces, but no program. docs/reference/logs.md
+//! states its rules.
 
 use crate::base::sort::ColdSort as _;
 
@@ -28,7 +29,8 @@ pub(crate) fn is_frame(line: &str) -> bool {
     (has_shape_of_frame(line) || has_address) && !looks_like_error(line)
 }
 
-/// Returns whether a line is indented, is numbered as by a debugger, is a call such as `main.run(0x1)`, or begins as frames do.
+/// Returns whether a line is indented, is numbered as by a debugger, is a call such as `main.run(0x1)`, or
+/// begins as frames do.
 fn has_shape_of_frame(line: &str) -> bool {
     let first_word = line.split(' ').next().unwrap_or_default();
     let is_numbered = first_word.strip_prefix('#').is_some_and(|number| number.parse::<u32>().is_ok());
@@ -61,7 +63,8 @@ pub(crate) fn exit_cause(lines: &[String]) -> Option<String> {
     Some(next_line.map_or(lines[index].clone(), |next_line| format!("{} {}", lines[index], next_line.trim())))
 }
 
-/// Chooses at most `max_lines` lines to quote: the error, the last message, and then the lines that are nearest to the error.
+/// Chooses at most `max_lines` lines to quote: the error, the last message, and then the lines that are
+/// nearest to the error.
 ///
 /// Returns their indices in order. `None` stands for lines that are left out, and counts as a line.
 pub(crate) fn choose_quote(lines: &[String], max_lines: usize) -> Vec<Option<usize>> {

@@ -23,7 +23,8 @@ pub(super) enum Miss<'a> {
     StormBound(&'a str, &'a Bound),
 }
 
-/// Returns the expectations that a run misses, in the order of the variants of [`Miss`], and a note if its digest cannot be checked.
+/// Returns the expectations that a run misses, in the order of the variants of [`Miss`], and a note if its
+/// digest cannot be checked.
 pub(super) fn check<'a>(
     scenario: &'a Scenario,
     summary: &Summary,

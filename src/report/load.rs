@@ -9,7 +9,8 @@ use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::sim::Pace;
 
-/// A cause of a low request rate is reported only if it held the clients up for at least this share of the run.
+/// A cause of a low request rate is reported only if it held the clients up for at least this share of the
+/// run.
 const MIN_REPORTED_SHARE: f64 = 0.005;
 
 /// The load of a run with closed-loop clients: each sends its next request only after the last one has ended.
@@ -20,7 +21,8 @@ pub(super) struct AchievedLoad {
     /// Requests per second that the clients sent.
     reached: f64,
     clients: u32,
-    /// Why the clients fell short of `rate`, such as "both clients were waiting for answers for 40 % of the time". `None` if they did not.
+    /// Why the clients fell short of `rate`, such as "both clients were waiting for answers for 40 % of the
+    /// time". `None` if they did not.
     why: Option<String>,
 }
 

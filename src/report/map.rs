@@ -1,7 +1,8 @@
-//! The results in the structure of the map that Maelstrom prints at the end of a test, with the same order, nesting and names
-//! (maelstrom/src/maelstrom/core.clj). Names have underscores in place of hyphens here.
+//! The results in the structure of the map that Maelstrom prints at the end of a test, with the same order,
+//! nesting and names (maelstrom/src/maelstrom/core.clj). Names have underscores in place of hyphens here.
 //!
-//! `:perf`, `:timeline` and `:exceptions` are left out: they are about plots, and about errors of Maelstrom itself.
+//! `:perf`, `:timeline` and `:exceptions` are left out: they are about plots, and about errors of Maelstrom
+//! itself.
 
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -29,7 +30,8 @@ pub(super) struct Availability {
     ok_fraction: Quotient,
 }
 
-/// Message counts. `clients` counts messages to and from clients, and `servers` those among nodes and services.
+/// Message counts.
+/// `clients` counts messages to and from clients, and `servers` those among nodes and services.
 #[derive(Serialize)]
 pub(super) struct Net {
     all: NetCounts,

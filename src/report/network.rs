@@ -1,4 +1,5 @@
-//! What a report says about the network: its links, which times are only estimated, and which node has which name.
+//! What a report says about the network: its links, which times are only estimated, and which node has which
+//! name.
 
 use rumormill_core::internal::{estimated_round_trips, link_latencies};
 
@@ -24,7 +25,8 @@ pub(super) fn short_rows(scenario: &Scenario) -> Vec<Row> {
     rows
 }
 
-/// Returns the rows for the short report of a failure. They have the names of the nodes that occur in `texts`.
+/// Returns the rows for the short report of a failure.
+/// They have the names of the nodes that occur in `texts`.
 pub(super) fn failure_rows(scenario: &Scenario, texts: &[&str]) -> Vec<Row> {
     let words = texts.iter().flat_map(|text| text.split(|c: char| !c.is_alphanumeric()));
     let mut nodes: Vec<NodeId> = words.filter_map(|word| word.parse().ok()).collect();
@@ -77,7 +79,8 @@ fn describe_round_trips(scenario: &Scenario) -> Option<String> {
     Some(join_facts(measured.into_iter().chain(describe_estimates(scenario)))).filter(|text| !text.is_empty())
 }
 
-/// Says which round trips are estimated, and how wrong they may be. docs/guides/networks.md has the source of the factors.
+/// Says which round trips are estimated, and how wrong they may be. docs/guides/networks.md has the source of
+/// the factors.
 pub(crate) fn describe_estimates(scenario: &Scenario) -> Option<String> {
     let range = format_range(&estimated_round_trips(scenario.regions.as_ref()?))?;
     Some(format!(

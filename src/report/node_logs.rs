@@ -1,4 +1,5 @@
-//! Writes what nodes log, send and receive to stderr and to files, for the options `--log-stderr`, `--logs` and `--log-net-*`.
+//! Writes what nodes log, send and receive to stderr and to files, for the options `--log-stderr`, `--logs`
+//! and `--log-net-*`.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -38,7 +39,8 @@ impl LogSettings {
         self.printed.is_empty() && self.folder.is_none()
     }
 
-    /// Returns the settings for some of the runs of a command. `label` goes before their lines, and `folder_name` names their subfolder.
+    /// Returns the settings for some of the runs of a command.
+    /// `label` goes before their lines, and `folder_name` names their subfolder.
     pub(crate) fn with_label(&self, label: &str, folder_name: &str) -> LogSettings {
         LogSettings {
             printed: self.printed.clone(),
@@ -118,7 +120,8 @@ impl LogSink for RunLog {
 struct LogFiles {
     folder: PathBuf,
     timeline: File,
-    /// The file of the node that wrote last. The others are closed, because a cluster may have more nodes than a process may open files.
+    /// The file of the node that wrote last.
+    /// The others are closed, because a cluster may have more nodes than a process may open files.
     last_node: Option<(NodeId, File)>,
 }
 

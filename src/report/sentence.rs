@@ -20,7 +20,8 @@ pub(super) const MAX_DESCRIBED_FAULTS: usize = 2;
 const MAX_PROBLEM_CHARS: usize = 200;
 
 impl Report<'_> {
-    /// Returns the faults that took effect and began before the failure was certain, with their durations. A late start does not count.
+    /// Returns the faults that took effect and began before the failure was certain, with their durations.
+    /// A late start does not count.
     pub(super) fn fault_durations(&self) -> Vec<(&Fault, Span)> {
         let summary = self.summary;
         let latest_start = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);
@@ -45,7 +46,8 @@ impl Report<'_> {
         fault_coverage(self.summary, self.scenario) == FaultCoverage::NoneTookEffect
     }
 
-    /// Returns the sentences at the top of `--verbose` and of pictures. For a pass they contain that of the short report.
+    /// Returns the sentences at the top of `--verbose` and of pictures.
+    /// For a pass they contain that of the short report.
     pub(super) fn describe_run(&self) -> String {
         let faults = describe_faults(&self.fault_durations());
         if self.summary.verdict != Verdict::Pass {
@@ -99,7 +101,8 @@ impl Report<'_> {
     }
 }
 
-/// Returns a sentence that needs no workload: the verdict of a run, with the text of its first problem and what has caused that.
+/// Returns a sentence that needs no workload: the verdict of a run, with the text of its first problem and
+/// what has caused that.
 pub(crate) fn describe_verdict(verdict: Verdict, problem: Option<&str>, cause: &str) -> String {
     let (problem, after_cause) = (problem.map(shorten_problem), format_cause(cause));
     match (verdict, problem.as_deref()) {
@@ -113,7 +116,8 @@ pub(crate) fn describe_verdict(verdict: Verdict, problem: Option<&str>, cause: &
     }
 }
 
-/// Prepares a problem's text for use inside a sentence: drops its final full stop, and cuts a long text, between clauses if possible.
+/// Prepares a problem's text for use inside a sentence: drops its final full stop, and cuts a long text,
+/// between clauses if possible.
 fn shorten_problem(text: &str) -> String {
     let short = truncate_chars(text, MAX_PROBLEM_CHARS);
     if short == text {
@@ -138,7 +142,8 @@ pub(crate) fn format_cause(cause: &str) -> String {
     if cause.is_empty() { String::new() } else { format!(", after {cause}") }
 }
 
-/// Describes up to [`MAX_DESCRIBED_FAULTS`] distinct faults individually. Otherwise counts all faults by kind: "2 crashes and a partition".
+/// Describes up to [`MAX_DESCRIBED_FAULTS`] distinct faults individually.
+/// Otherwise counts all faults by kind: "2 crashes and a partition".
 pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     let describe = |&(fault, duration): &(&Fault, Span)| {
         // These last only as long as they wait for their chance.

@@ -1,7 +1,8 @@
 //! Short reports: the verdict, its cause and the next command. `--verbose` prints [`Report::text`] instead.
 //!
-//! A run that passes gets a few figures (`pass`). Any other run gets its first problem and a diagram of the evidence (`failure`). The
-//! command supplies what this module does not know: commands, files, and what further runs have shown.
+//! A run that passes gets a few figures (`pass`). Any other run gets its first problem and a diagram of the
+//! evidence (`failure`). The command supplies what this module does not know: commands, files, and what
+//! further runs have shown.
 
 use std::time::Duration;
 
@@ -72,7 +73,8 @@ pub(crate) fn describe_cost(terminal: Terminal, elapsed: Duration) -> String {
     if terminal.is_interactive { format!("{} s", format_number(tenths / 10.0)) } else { String::new() }
 }
 
-/// Formats the value of a figure with three significant digits. Durations are in nanoseconds, and infinite if they never ended.
+/// Formats the value of a figure with three significant digits.
+/// Durations are in nanoseconds, and infinite if they never ended.
 pub(crate) fn format_figure(unit: Unit, value: f64) -> String {
     match unit {
         _ if value.is_infinite() => "never".to_owned(),

@@ -18,7 +18,8 @@ use crate::watch::descriptions::{self, format_seconds};
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
 const MAX_LISTED_FAULTS: usize = 8;
 
-/// Returns one line that counts the faults and deviations by kind, then their effects: "2 x crash; node crashes: 2".
+/// Returns one line that counts the faults and deviations by kind, then their effects: "2 x crash; node
+/// crashes: 2".
 pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], counters: &Counters) -> String {
     if faults.is_empty() && deviations.is_empty() {
         return "no faults".to_owned();
@@ -42,7 +43,8 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
     text
 }
 
-/// Returns the label for the times that nodes went down. A kill keeps unsynced writes, so it must not be taken for a crash.
+/// Returns the label for the times that nodes went down.
+/// A kill keeps unsynced writes, so it must not be taken for a crash.
 fn name_outages(faults: &[Fault], deviations: &[Deviation]) -> &'static str {
     let outage = |fault: &Fault| match &fault.fault {
         FaultKind::Kill(_) | FaultKind::NewAddress(_) => Some(Outage::Kill),
@@ -123,7 +125,8 @@ pub(super) fn count_by_name<'a, T>(
     counts
 }
 
-/// Returns a line for each fault: its time, its kind, its nodes, and the number of messages that it dropped at cut links.
+/// Returns a line for each fault: its time, its kind, its nodes, and the number of messages that it dropped
+/// at cut links.
 pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
     let Summary { faults, cut_by: drops_per_fault, .. } = summary;
     let describe = |(index, (fault, drop_count)): (usize, (&Fault, &u64))| {

@@ -1,4 +1,5 @@
-//! A serializable form of the report. It is the last line of a trace, and the source for the head of an HTML page.
+//! A serializable form of the report.
+//! It is the last line of a trace, and the source for the head of an HTML page.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -8,8 +9,8 @@ use crate::base::figure::key as figure_key;
 use crate::run::Summary;
 use crate::workload::{Evidence, Verdict};
 
-/// Marks the entry of [`ReportSummary::unmet`] that is about the verdict. Stored traces have no other mark, so this is an identifier and is
-/// never reworded. The rest of the entry is a message.
+/// Marks the entry of [`ReportSummary::unmet`] that is about the verdict. Stored traces have no other mark,
+/// so this is an identifier and is never reworded. The rest of the entry is a message.
 pub(super) const UNEXPECTED_VERDICT: &str = "expected the verdict";
 
 /// A report that does not borrow from the run.
@@ -45,7 +46,8 @@ pub struct ReportSummary {
     pub figures: Vec<ReportedFigure>,
     /// The digest of the run.
     pub digest: String,
-    /// The command that repeats the run. It is empty in a trace, because a trace may be read on another machine.
+    /// The command that repeats the run.
+    /// It is empty in a trace, because a trace may be read on another machine.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub replay: String,
 }
@@ -61,13 +63,15 @@ impl ReportSummary {
         self.problems.iter().find_map(|problem| problem.value.as_deref())
     }
 
-    /// Returns the unmet expectations, except that a run which fails was not expected to: its verdict says that.
+    /// Returns the unmet expectations, except that a run which fails was not expected to: its verdict says
+    /// that.
     pub(crate) fn unmet_beyond_verdict(&self) -> impl Iterator<Item = &str> {
         let is_implied = |text: &str| self.verdict == Verdict::Fail && text.starts_with(UNEXPECTED_VERDICT);
         self.unmet.iter().map(String::as_str).filter(move |text| !is_implied(text))
     }
 
-    /// Returns the verdict to display. A pass is shown as a failure if the run misses an expectation other than the expected verdict.
+    /// Returns the verdict to display.
+    /// A pass is shown as a failure if the run misses an expectation other than the expected verdict.
     pub fn displayed_verdict(&self) -> Verdict {
         let is_missed_bound = |text: &String| !text.starts_with(UNEXPECTED_VERDICT);
         match self.verdict {

@@ -1,5 +1,5 @@
-//! What reports say about the parts of a system file: drawn settings, checks, patterns in logs, and excused exits.
-//! The drawn settings and the rare paths of a Rust node appear in the same place.
+//! What reports say about the parts of a system file: drawn settings, checks, patterns in logs, and excused
+//! exits. The drawn settings and the rare paths of a Rust node appear in the same place.
 
 use rumormill_core::internal::describe_variation;
 
@@ -48,7 +48,8 @@ pub(super) fn to_rows(scenario: &Scenario, summary: &Summary) -> Vec<Row> {
     list_facts(scenario, summary).iter().map(|(label, text)| Row::text(label, text)).collect()
 }
 
-/// Returns the rows for many seeds that pass. `reached` has the number of seeds in which each pattern was seen.
+/// Returns the rows for many seeds that pass.
+/// `reached` has the number of seeds in which each pattern was seen.
 pub(super) fn to_rows_of_seeds(scenario: &Scenario, known: &KnownTally, reached: &[(&str, u64)]) -> Vec<Row> {
     let Some(system) = &scenario.system else { return Vec::new() };
     let seen = reached.iter().filter(|(_, count)| *count > 0);

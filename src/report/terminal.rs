@@ -17,7 +17,8 @@ use crate::workload::Verdict;
 
 /// Width of output that does not go to a terminal, in columns.
 pub(crate) const DEFAULT_WIDTH: usize = 100;
-/// Minimum width of the text after a label, in columns. In a narrower terminal, the terminal itself breaks the lines.
+/// Minimum width of the text after a label, in columns.
+/// In a narrower terminal, the terminal itself breaks the lines.
 const MIN_TEXT_WIDTH: usize = 20;
 
 /// How much a command prints.
@@ -36,7 +37,8 @@ pub(crate) struct Terminal {
     /// The width, in columns.
     pub(crate) width: usize,
     pub(crate) detail: Detail,
-    /// Whether stdout is a terminal. Only then may the text depend on real time, because piped output must be repeatable.
+    /// Whether stdout is a terminal.
+    /// Only then may the text depend on real time, because piped output must be repeatable.
     pub(crate) is_interactive: bool,
 }
 
@@ -174,7 +176,8 @@ impl Screen {
         self.verdict_with_sentence(verdict, "", text, "");
     }
 
-    /// Like [`Screen::verdict`], with a `remark` such as " (as expected)" after the verdict, and a `sentence` on a line of its own.
+    /// Like [`Screen::verdict`], with a `remark` such as " (as expected)" after the verdict, and a `sentence`
+    /// on a line of its own.
     pub(crate) fn verdict_with_sentence(
         &mut self,
         verdict: Verdict,
@@ -273,7 +276,8 @@ pub(crate) fn format_rows(terminal: Terminal, rows: &[Row]) -> String {
 /// Words that stay on the line of the number before them.
 const UNITS: [&str; 12] = ["ns", "us", "µs", "ms", "s", "min", "h", "%", "B", "kB", "MB", "GB"];
 
-/// Breaks a text into lines of at most `width` columns. It never breaks a word, a number from its unit, or a command in backticks.
+/// Breaks a text into lines of at most `width` columns.
+/// It never breaks a word, a number from its unit, or a command in backticks.
 pub(crate) fn wrap(text: &str, width: usize) -> Vec<Cow<'_, str>> {
     let options = Options::new(width).break_words(false).word_splitter(WordSplitter::NoHyphenation);
     let options = options.wrap_algorithm(WrapAlgorithm::FirstFit);
@@ -316,7 +320,8 @@ pub(crate) fn join_counts<const N: usize>(counts: [(u64, &str); N]) -> String {
     join_facts(counts.iter().filter(|(count, _)| *count > 0).map(|(count, words)| format!("{count} {words}")))
 }
 
-/// Formats a number with three significant digits, or with all digits before the decimal point: "0.0123", "71.7", "1830".
+/// Formats a number with three significant digits, or with all digits before the decimal point: "0.0123",
+/// "71.7", "1830".
 pub(crate) fn format_number(number: f64) -> String {
     if number == 0.0 || !number.is_finite() {
         return number.abs().to_string();
@@ -325,7 +330,8 @@ pub(crate) fn format_number(number: f64) -> String {
     trim_decimal_zeros(&format!("{number:.decimals$}")).to_owned()
 }
 
-/// Formats a share from 0 to 1 as a percentage: "3.7 %". A share below 1 gets enough digits to differ from "100 %".
+/// Formats a share from 0 to 1 as a percentage: "3.7 %". A share below 1 gets enough digits to differ from
+/// "100 %".
 pub(crate) fn format_percent(share: f64) -> String {
     let percent = 100.0 * share;
     if percent > 99.9 && percent < 100.0 {

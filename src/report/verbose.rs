@@ -37,7 +37,8 @@ impl Report<'_> {
         command_row("digest", &digest) + &command_row("engine", &engine) + &command_row("replay", self.replay)
     }
 
-    /// Returns three lines: the verdict with a summary; the protocol, workload and seed; the strict verdict and Maelstrom's verdict.
+    /// Returns three lines: the verdict with a summary; the protocol, workload and seed; the strict verdict
+    /// and Maelstrom's verdict.
     fn format_header(&self, colours: ColourMode) -> String {
         let [word, coloured] = [ColourMode::Plain, colours]
             .map(|colours| Terminal { colours, ..Terminal::PIPE }.paint_verdict(self.displayed_verdict()));
@@ -107,7 +108,8 @@ impl Report<'_> {
     }
 }
 
-/// Returns a text escaped and wrapped, with a line break at its end. All lines but the first are indented by `indent` spaces.
+/// Returns a text escaped and wrapped, with a line break at its end.
+/// All lines but the first are indented by `indent` spaces.
 pub(crate) fn paragraph(text: &str, indent: usize) -> String {
     wrapped(&printable(text), indent) + "\n"
 }

@@ -1,4 +1,5 @@
-//! Groups similar warnings for the text report, because a scenario with a thousand faults may get a thousand warnings of one kind.
+//! Groups similar warnings for the text report, because a scenario with a thousand faults may get a thousand
+//! warnings of one kind.
 
 use rumormill_core::internal::{WarningKind, WarningTopic};
 
@@ -7,7 +8,8 @@ use crate::base::sort::ColdSort as _;
 use crate::run::Summary;
 use crate::workload::Verdict;
 
-/// Maximum number of kinds of warnings in the text report. It only stops a flood, since warnings can quote a node.
+/// Maximum number of kinds of warnings in the text report.
+/// It only stops a flood, since warnings can quote a node.
 const MAX_KINDS: usize = 100;
 
 /// The warnings of a run that are of one kind.

@@ -93,7 +93,8 @@ impl Findings<'_> {
         })
     }
 
-    /// Returns whether the sweep varies the protocol or the topology, as opposed to only environment settings such as message loss.
+    /// Returns whether the sweep varies the protocol or the topology, as opposed to only environment settings
+    /// such as message loss.
     pub(crate) fn has_choices(&self) -> bool {
         self.points.iter().any(|point| point.environment() != *point)
     }
@@ -106,8 +107,8 @@ impl Findings<'_> {
         [Criterion::Cost, Criterion::Detection, Criterion::Load].into_iter().find(is_measured)
     }
 
-    /// Returns the index of the recommended grid point of each environment that has one. If values have a size, messages are not the
-    /// whole cost, and [`Self::answer`] names a trade-off instead.
+    /// Returns the index of the recommended grid point of each environment that has one. If values have a
+    /// size, messages are not the whole cost, and [`Self::answer`] names a trade-off instead.
     pub(super) fn choices(&self) -> Vec<usize> {
         let Some(criterion) = self.criterion().filter(|_| self.has_choices() && self.is_complete()) else {
             return Vec::new();
@@ -122,15 +123,18 @@ impl Findings<'_> {
         best.map(|(index, _)| index).collect()
     }
 
-    /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies [`Self::meets_requirements`].
+    /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies
+    /// [`Self::meets_requirements`].
     ///
-    /// Skips points with too few runs: those whose upper confidence bound on the failure rate is over twice the lowest in this environment.
+    /// Skips points with too few runs: those whose upper confidence bound on the failure rate is over twice
+    /// the lowest in this environment.
     pub fn best(&self, environment: &Point) -> Option<(usize, f64)> {
         let in_environment = |index: &usize| self.points[*index].environment() == *environment;
         self.best_by(COST, &(0..self.points.len()).filter(in_environment).collect::<Vec<_>>())
     }
 
-    /// Returns the index and the median `figure` of the best passing grid point among `indices`. See [`Self::best`] for the rules.
+    /// Returns the index and the median `figure` of the best passing grid point among `indices`.
+    /// See [`Self::best`] for the rules.
     pub(super) fn best_by(&self, figure: &str, indices: &[usize]) -> Option<(usize, f64)> {
         let rows = || indices.iter().map(|index| (*index, &self.survey.points[*index]));
         let upper_bound = |row: &Row| self.survey.verdicts_of(row).failure_rate().high;
@@ -141,7 +145,8 @@ impl Findings<'_> {
         costs.min_by(|(_, a), (_, b)| a.total_cmp(b))
     }
 
-    /// Groups the indices of the grid points by environment (all settings except protocol and topology), in grid order.
+    /// Groups the indices of the grid points by environment (all settings except protocol and topology), in
+    /// grid order.
     pub(super) fn environments(&self) -> Vec<(Point, Vec<usize>)> {
         let mut environments: Vec<(Point, Vec<usize>)> = Vec::new();
         let mut json_texts = IndexSet::default();
@@ -162,7 +167,8 @@ impl Findings<'_> {
         self.survey.verdicts_of(row).verdict() == Verdict::Unknown
     }
 
-    /// Says which settings pass and which fail, without ranking them by cost. `condition` is a clause such as "with which no run fails".
+    /// Says which settings pass and which fail, without ranking them by cost.
+    /// `condition` is a clause such as "with which no run fails".
     fn answer_without_cost(&self, condition: &str) -> String {
         let Findings { points, survey, .. } = self;
         let (mut passing, mut failing) = (Vec::new(), Vec::new());
@@ -190,7 +196,8 @@ impl Findings<'_> {
         format!("No run {fails} with {passing}, but some do with {failing}.")
     }
 
-    /// Names the cheapest setting for each environment. `condition` is a clause such as "with which no run fails".
+    /// Names the cheapest setting for each environment.
+    /// `condition` is a clause such as "with which no run fails".
     fn answer_by_environment(&self, condition: &str) -> String {
         // Each cheapest setting, with the environments in which it is the cheapest.
         let mut winners: Vec<(String, Vec<String>)> = Vec::new();
@@ -226,7 +233,8 @@ impl Findings<'_> {
         answer
     }
 
-    /// Compares the median latency of the first and the last grid point that have a finite one. The sentence begins with a space.
+    /// Compares the median latency of the first and the last grid point that have a finite one.
+    /// The sentence begins with a space.
     fn describe_latency_trend(&self) -> Option<String> {
         let mut medians = self.points.iter().zip(&self.survey.points).filter_map(|(point, row)| {
             let median = self.quantiles(row, LATENCY)?.p50;
@@ -238,7 +246,8 @@ impl Findings<'_> {
         ))
     }
 
-    /// Returns the conclusion of the sweep in plain English: the number of failures or, if settings are varied, the cheapest one that passes.
+    /// Returns the conclusion of the sweep in plain English: the number of failures or, if settings are
+    /// varied, the cheapest one that passes.
     pub fn answer(&self) -> String {
         let Findings { manifest, survey, points, .. } = self;
         let (runs, failures) = (survey.runs(), survey.failures());
@@ -284,8 +293,8 @@ impl Findings<'_> {
 
     /// Says which of the grid points at `indices` saves bytes and which saves time.
     ///
-    /// Returns `None` if values have no size, because messages then matter more than bytes. Also returns `None` if the sweep has a latency
-    /// limit, because the user then wants a single setting.
+    /// Returns `None` if values have no size, because messages then matter more than bytes.
+    /// Also returns `None` if the sweep has a latency limit, because the user then wants a single setting.
     fn describe_trade_off(&self, indices: &[usize]) -> Option<String> {
         self.scenario.value_sizes().filter(|_| self.within.is_none())?;
         let (mut passing, mut failing) = (Vec::new(), Vec::new());
@@ -299,7 +308,8 @@ impl Findings<'_> {
             }
         }
         passing.cold_sort_by(|a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
-        // In ascending order of bytes, a setting is worth its bytes only if it is faster than all cheaper settings.
+        // In ascending order of bytes, a setting is worth its bytes only if it is faster than all cheaper
+        // settings.
         let (mut pareto_front, mut dominated, mut best_time) = (Vec::new(), Vec::new(), f64::INFINITY);
         for (name, bytes, time) in passing {
             if time < best_time {
@@ -342,7 +352,8 @@ impl Findings<'_> {
         }
     }
 
-    /// Names the fastest of several protocols, unless it is the one at index `cheapest`. The sentence begins with a space.
+    /// Names the fastest of several protocols, unless it is the one at index `cheapest`.
+    /// The sentence begins with a space.
     fn describe_fastest(&self, cheapest: usize, indices: &[usize]) -> Option<String> {
         let (fastest, time) =
             self.best_by(TYPICAL_LATENCY, indices).filter(|_| self.is_varied("protocol"))?;
@@ -353,7 +364,8 @@ impl Findings<'_> {
         })
     }
 
-    /// Names the best of the grid points at `indices`. `condition` is a clause such as "with which no run fails".
+    /// Names the best of the grid points at `indices`.
+    /// `condition` is a clause such as "with which no run fails".
     fn answer_for_one_environment(&self, condition: &str, indices: &[usize]) -> String {
         let Findings { points, survey, within, .. } = self;
         if let Some(answer) = self.describe_trade_off(indices) {
@@ -384,7 +396,8 @@ impl Findings<'_> {
             let (name, bytes) = (points[index].short_label(), format_bytes(bytes));
             answer += &format!(" {name} needs the fewest bytes: {bytes} per value.");
         }
-        // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the failure rates overlap.
+        // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the
+        // failure rates overlap.
         let is_contender = |(_, row): &(&Point, &Row)| {
             let is_in_time = within.is_none_or(|limit| {
                 self.quantiles(row, LATENCY).is_some_and(|stats| stats.p50 <= limit.as_nanos() as f64)

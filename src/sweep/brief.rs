@@ -1,6 +1,7 @@
 //! The short report of a sweep: the verdict, one table with the choice marked in it, and the next command.
 //!
-//! It pools nothing over settings, and leaves out figures that tell nothing. `findings` has the text of `--verbose`.
+//! It pools nothing over settings, and leaves out figures that tell nothing.
+//! `findings` has the text of `--verbose`.
 
 use std::ops::Range;
 
@@ -26,9 +27,11 @@ const MINOR_FIGURES: [&str; 5] =
     ["time_to_all_max", "all_know_p50", "agreed_after", "attempts", "acknowledged"];
 /// Maximum number of figures, unless the user names them.
 const MAX_FIGURES: usize = 4;
-/// Maximum number of rows in a table with a choice. Other tables are results in themselves, and are not shortened.
+/// Maximum number of rows in a table with a choice.
+/// Other tables are results in themselves, and are not shortened.
 const MAX_ROWS: usize = 12;
-/// Number of seeds that the report suggests. If all of them pass, less than 1.3 % of all runs fail (with 95 % confidence).
+/// Number of seeds that the report suggests.
+/// If all of them pass, less than 1.3 % of all runs fail (with 95 % confidence).
 const SURER_SEED_COUNT: u64 = 300;
 
 /// What the short report needs to know of the command line.
@@ -67,7 +70,8 @@ impl Findings<'_> {
         screen.finish()
     }
 
-    /// Returns the text after the verdict, such as "2 of 12 settings had failed runs · mine · gossip · broadcast · 20 seeds each".
+    /// Returns the text after the verdict, such as "2 of 12 settings had failed runs · mine · gossip ·
+    /// broadcast · 20 seeds each".
     fn format_heading(&self) -> String {
         let Findings { scenario, survey, manifest, points, .. } = self;
         let (verdicts, seeds) = (survey.verdicts(), manifest.shard_seeds());
@@ -100,7 +104,8 @@ impl Findings<'_> {
             || (figure == LATENCY && self.within.is_some())
     }
 
-    /// Returns the columns with these names, or else those that tell something: figures with a bound, headline figures, and the cost.
+    /// Returns the columns with these names, or else those that tell something: figures with a bound,
+    /// headline figures, and the cost.
     fn select_columns(&self, requested: &[String]) -> Vec<&Column> {
         let all_columns = || self.survey.all_columns();
         let values = |name: &str| {
@@ -190,14 +195,16 @@ impl Findings<'_> {
         }
     }
 
-    /// Returns whether the table shows a figure's worst run instead of its median. Bounds and deadlines are about every run.
+    /// Returns whether the table shows a figure's worst run instead of its median.
+    /// Bounds and deadlines are about every run.
     fn shows_worst_run(&self, column: &Column) -> bool {
         self.is_bounded(&column.name)
             || column.unit == Unit::Count
             || [LATENCY, DETECTION].contains(&&*column.name)
     }
 
-    /// Returns the indices of the points that the table shows, in its order. `choices` are the recommended points.
+    /// Returns the indices of the points that the table shows, in its order.
+    /// `choices` are the recommended points.
     fn select_rows(&self, choices: &[usize]) -> Vec<usize> {
         let mut indices: Vec<usize> = (0..self.points.len()).collect();
         match (choices, self.criterion()) {

@@ -1,6 +1,7 @@
 //! Selection of the figures shown for many runs, and their distribution over the runs.
 //!
-//! The defaults are the figures with a bound in `expect`, then the workload's headline figures, then the general headline figures.
+//! The defaults are the figures with a bound in `expect`, then the workload's headline figures, then the
+//! general headline figures.
 
 use std::collections::BTreeSet;
 
@@ -41,7 +42,8 @@ impl Column {
 
     rumormill_core::former_name!(head => heading(self: &Self) -> String);
 
-    /// Formats a value of this figure for a table cell. Durations are converted from nanoseconds to milliseconds.
+    /// Formats a value of this figure for a table cell.
+    /// Durations are converted from nanoseconds to milliseconds.
     pub fn format_value(&self, value: f64) -> String {
         match self.unit {
             _ if value.is_infinite() => NEVER.to_owned(),
@@ -96,12 +98,15 @@ fn describe_unknown_figure(workload: &[Figure], name: &str) -> String {
     format!("there is no figure `{name}`{hint}\n  figures: {}", names.join(", "))
 }
 
-/// The default columns of earlier versions. They are shown for stored runs that lack one of today's default columns.
+/// The default columns of earlier versions.
+/// They are shown for stored runs that lack one of today's default columns.
 const FORMER_HEADLINES: [&str; 3] = ["spread_to_95", "spread_to_100", "msgs_per_op"];
 
-/// Returns the default columns for which stored runs have values. `keys` are the JSON keys of the figures in these runs.
+/// Returns the default columns for which stored runs have values.
+/// `keys` are the JSON keys of the figures in these runs.
 ///
-/// Runs of an earlier version may lack a default column. The table then also gets the default columns of that version.
+/// Runs of an earlier version may lack a default column.
+/// The table then also gets the default columns of that version.
 pub fn default_columns_among(
     scenario: &Scenario,
     workload: &[Figure],
@@ -142,7 +147,8 @@ fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
     columns
 }
 
-/// Distribution of a figure over many runs. Percentiles use the nearest rank, with the runs sorted from best to worst.
+/// Distribution of a figure over many runs.
+/// Percentiles use the nearest rank, with the runs sorted from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Quantiles {
     /// Number of runs that have this figure. Runs without it are left out.
@@ -211,7 +217,8 @@ pub fn in_json(quantiles: Option<Quantiles>) -> Value {
     Value::Object(fields)
 }
 
-/// Formats a table with one row per figure and one column per quantile. `values[i]` holds the value of `columns[i]` in each run.
+/// Formats a table with one row per figure and one column per quantile.
+/// `values[i]` holds the value of `columns[i]` in each run.
 pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> String {
     let mut rows = Vec::new();
     for (column, values) in columns.iter().zip(values) {

@@ -1,7 +1,8 @@
 //! Comparison of two sweeps: which figures changed, and whether the change is statistically significant.
 //!
-//! Runs are paired by seed. The same seed draws the same operations, the same faults and, as long as both runs send the same messages,
-//! the same network behaviour. Pairing removes the variation that both runs share, so few seeds are enough to detect a change.
+//! Runs are paired by seed. The same seed draws the same operations, the same faults and, as long as both
+//! runs send the same messages, the same network behaviour. Pairing removes the variation that both runs
+//! share, so few seeds are enough to detect a change.
 
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
@@ -76,7 +77,8 @@ pub struct Change {
     pub better: u64,
     /// Number of pairs whose second run is worse.
     pub worse: u64,
-    /// Two-sided p-value of a sign test: the probability of a split at least this uneven if neither sweep is better.
+    /// Two-sided p-value of a sign test: the probability of a split at least this uneven if neither sweep is
+    /// better.
     pub chance: f64,
     /// Values of the paired runs, before and after the change.
     pub values: [Vec<f64>; 2],
@@ -89,7 +91,8 @@ pub struct Comparison {
     pub pairs: u64,
     /// Changes, for each figure at each point.
     pub changes: Vec<Change>,
-    /// Runs that fail only in the second sweep, grouped by point: the point, the number of runs, and the lowest seed.
+    /// Runs that fail only in the second sweep, grouped by point: the point, the number of runs, and the
+    /// lowest seed.
     pub broken: Vec<(String, u64, u64)>,
     /// Number of runs that fail in the first sweep and pass in the second.
     pub mended: u64,
@@ -129,7 +132,8 @@ impl Comparison {
 
     rumormill_core::former_name!(of => new(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison);
 
-    /// Returns whether more runs fail in the second sweep. If some runs were fixed, the difference must be statistically significant.
+    /// Returns whether more runs fail in the second sweep.
+    /// If some runs were fixed, the difference must be statistically significant.
     pub fn fails_more(&self) -> bool {
         let (broken, fixed) = (self.broken.iter().map(|(_, count, _)| count).sum(), self.mended);
         broken > fixed && (fixed == 0 || sign_test(broken, fixed) <= SIGNIFICANCE_LEVEL)
@@ -151,10 +155,12 @@ impl Comparison {
 
     rumormill_core::former_name!(least_pairs => min_pairs(self: &Self) -> u32);
 
-    /// Returns how many seeds would tell whether a figure got worse, if it looks worse and there are too few for a significant change.
+    /// Returns how many seeds would tell whether a figure got worse, if it looks worse and there are too few
+    /// for a significant change.
     ///
-    /// They are too few if even a change in every pair would not be significant, or if the median has doubled and the change would be
-    /// significant if it were the only one tested. The result assumes that further pairs split like the present ones.
+    /// They are too few if even a change in every pair would not be significant, or if the median has doubled
+    /// and the change would be significant if it were the only one tested. The result assumes that further
+    /// pairs split like the present ones.
     pub(crate) fn seeds_needed(&self, change: &Change, column: &Column) -> Option<u64> {
         if change.worse <= change.better || self.is_significant(change) {
             return None;
@@ -170,11 +176,13 @@ impl Comparison {
             let (better, worse) = (change.better * more / seeds, change.worse * more / seeds);
             worse > better && sign_test(better, worse) <= level
         };
-        // Steps of 2 % keep the search short for large sweeps. It ends, because more pairs are worse than better.
+        // Steps of 2 % keep the search short for large sweeps.
+        // It ends, because more pairs are worse than better.
         std::iter::successors(Some(seeds + 1), |more| Some(more + 1 + more / 50)).find(would_tell)
     }
 
-    /// Returns the significance level for one change, with the Bonferroni correction for the number of changes tested.
+    /// Returns the significance level for one change, with the Bonferroni correction for the number of
+    /// changes tested.
     fn corrected_significance_level(&self) -> f64 {
         SIGNIFICANCE_LEVEL / self.changes.len().max(1) as f64
     }
@@ -195,7 +203,8 @@ impl Change {
     }
 }
 
-/// Runs a sign test on one figure. `pairs` holds the runs (before, after) of each seed. Returns `None` if no pair has both values.
+/// Runs a sign test on one figure. `pairs` holds the runs (before, after) of each seed.
+/// Returns `None` if no pair has both values.
 fn compare_column(
     point: &str,
     column_index: usize,
@@ -227,7 +236,8 @@ fn compare_column(
     })
 }
 
-/// Returns the two-sided p-value of a sign test in which `a` pairs changed in one direction and `b` in the other. Ties do not count.
+/// Returns the two-sided p-value of a sign test in which `a` pairs changed in one direction and `b` in the
+/// other. Ties do not count.
 pub fn sign_test(a: u64, b: u64) -> f64 {
     let (n, min) = (a + b, a.min(b));
     // Logarithm of the binomial probability 2^-n * C(n, k), updated from one k to the next.

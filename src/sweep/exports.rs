@@ -12,7 +12,8 @@ use super::table::{Cell, Table};
 use super::vary::{Point, format_unquoted};
 
 impl Findings<'_> {
-    /// Formats a table with one row per point as CSV, with full keys and all quantiles. Durations are in nanoseconds.
+    /// Formats a table with one row per point as CSV, with full keys and all quantiles.
+    /// Durations are in nanoseconds.
     pub fn csv(&self) -> String {
         let mut head: Vec<String> = self.manifest.vary.iter().map(|vary| vary.key.clone()).collect();
         head.extend(["runs", "failures", "failure_rate", "low", "high"].map(str::to_owned));

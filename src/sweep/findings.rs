@@ -1,4 +1,5 @@
-//! Output of a sweep: the text of `--verbose`, or Markdown. `brief` has the short report, and `exports` has JSON and CSV.
+//! Output of a sweep: the text of `--verbose`, or Markdown.
+//! `brief` has the short report, and `exports` has JSON and CSV.
 //!
 //! A merged sweep prints the same text as a sweep that was run in one piece.
 
@@ -85,7 +86,8 @@ impl Findings<'_> {
     pub fn header_text(&self) -> String {
         let Findings { scenario, survey, .. } = self;
         let verdict = &survey.verdicts().headline(self.total_runs());
-        // If the protocol or the number of nodes is varied, the table lists its values, and this line omits them.
+        // If the protocol or the number of nodes is varied, the table lists its values, and this line omits
+        // them.
         let protocol =
             if self.is_varied("protocol") { "several protocols" } else { scenario.protocol_or_program() };
         let [name, protocol, workload] = [&scenario.name, protocol, &scenario.workload.name];
@@ -96,7 +98,8 @@ impl Findings<'_> {
         _ = write!(totals, ": {}", survey.verdicts().describe("runs"));
         let answer = self.answer();
         let line = |verdict: &str, text: &str| paragraph(&format!("{verdict:<4}  {text}"), 6);
-        // With varied settings some failures are expected, so the conclusion comes first and the verdict second.
+        // With varied settings some failures are expected, so the conclusion comes first and the verdict
+        // second.
         let mut text = match self.manifest.vary.is_empty() {
             true => line(verdict, &answer) + &line("", &totals) + "\n",
             false => paragraph(&answer, 0) + "\n" + &line(verdict, &totals) + "\n",
@@ -114,7 +117,8 @@ impl Findings<'_> {
 
     rumormill_core::former_name!(head => header_text(self: &Self) -> String);
 
-    /// Writes the labelled rows below the verdict: seeds, failure rate, kinds of failures, and how to replay the first failure.
+    /// Writes the labelled rows below the verdict: seeds, failure rate, kinds of failures, and how to replay
+    /// the first failure.
     fn write_overview_rows(&self, text: &mut String) {
         let survey = self.survey;
         *text += &row("seeds", &self.describe_seeds());
@@ -205,9 +209,11 @@ impl Findings<'_> {
 
     rumormill_core::former_name!(is_good => meets_requirements(self: &Self, row: &Row) -> bool);
 
-    /// Describes the grid point with the fewest messages per value, among the points that satisfy [`Self::meets_requirements`].
+    /// Describes the grid point with the fewest messages per value, among the points that satisfy
+    /// [`Self::meets_requirements`].
     ///
-    /// There is one sentence for each combination of environment settings, such as message loss, because users cannot choose these.
+    /// There is one sentence for each combination of environment settings, such as message loss, because
+    /// users cannot choose these.
     pub fn cheapest(&self) -> Vec<String> {
         if self.manifest.vary.is_empty() || !self.is_complete() {
             return Vec::new();
@@ -217,8 +223,8 @@ impl Findings<'_> {
         self.environments().iter().filter_map(cheapest).collect()
     }
 
-    /// Describes the passing grid point with the fewest bytes per value. `None` if the sweep is incomplete, or varies settings other
-    /// than protocol and topology.
+    /// Describes the passing grid point with the fewest bytes per value.
+    /// `None` if the sweep is incomplete, or varies settings other than protocol and topology.
     fn describe_fewest_bytes(&self) -> Option<String> {
         if self.manifest.vary.is_empty() || !self.is_complete() {
             return None;
@@ -229,7 +235,8 @@ impl Findings<'_> {
         Some(format!("{}: {bytes:.0} {BYTES_COST}", self.points[index]))
     }
 
-    /// Describes the cheapest passing point among `indices`, or says that none passes. `environment` has the settings that they share.
+    /// Describes the cheapest passing point among `indices`, or says that none passes.
+    /// `environment` has the settings that they share.
     fn describe_cheapest(&self, environment: &Point, indices: &[usize]) -> Option<String> {
         let Findings { points, survey, within, .. } = self;
         let has_passing_point = indices.iter().any(|index| self.meets_requirements(&survey.points[*index]));
@@ -267,7 +274,8 @@ impl Findings<'_> {
 
     rumormill_core::former_name!(all => total_runs(self: &Self) -> u64);
 
-    /// Returns a text such as "0..50, shard 1/2 of 0..100 at 3 points", plus the number of missing runs, if any.
+    /// Returns a text such as "0..50, shard 1/2 of 0..100 at 3 points", plus the number of missing runs, if
+    /// any.
     fn describe_seeds(&self) -> String {
         let mut text = format_seeds(&self.manifest.shard_seeds());
         if let Some(shard) = self.manifest.shard {
@@ -311,7 +319,8 @@ impl Findings<'_> {
         if self.manifest.vary.is_empty() { String::new() } else { format!(" with {}", self.points[point]) }
     }
 
-    /// Returns the column headings of the varied keys: the last part of each key, or the whole key if that part is ambiguous.
+    /// Returns the column headings of the varied keys: the last part of each key, or the whole key if that
+    /// part is ambiguous.
     pub(super) fn key_headings(&self) -> Vec<String> {
         let keys = || self.manifest.vary.iter().map(|vary| vary.key.as_str());
         let is_unique = |segment: &str| keys().filter(|key| last_segment(key) == segment).count() == 1;
@@ -319,7 +328,8 @@ impl Findings<'_> {
         keys().map(|key| heading(key).to_owned()).collect()
     }
 
-    /// Builds the human-readable table, with one row per point and the median and the worst value of each figure.
+    /// Builds the human-readable table, with one row per point and the median and the worst value of each
+    /// figure.
     pub fn table(&self) -> Table {
         let mut head = self.key_headings();
         let has_unknown = self.survey.verdicts().unknown > 0;

@@ -1,8 +1,9 @@
-//! The folder in which a sweep stores its runs: `manifest.json` describes the sweep, and `runs.jsonl` has one line per run, in order.
+//! The folder in which a sweep stores its runs: `manifest.json` describes the sweep, and `runs.jsonl` has one
+//! line per run, in order.
 //!
-//! While the sweep is incomplete, the lines are in `runs.jsonl.part`, which is renamed at the end. A partial last line is removed on the
-//! next start. So a sweep can be killed at any time: the next process continues it, and the file ends up with the same bytes.
-//! This module does not run scenarios.
+//! While the sweep is incomplete, the lines are in `runs.jsonl.part`, which is renamed at the end. A partial
+//! last line is removed on the next start. So a sweep can be killed at any time: the next process continues
+//! it, and the file ends up with the same bytes. This module does not run scenarios.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -87,7 +88,8 @@ pub(super) fn io_error(context: impl Display) -> impl FnOnce(std::io::Error) -> 
 
 /// A line of the file: the result of one run, or of a group of runs that belong together.
 pub trait Line: Sized {
-    /// Parses a line, including its line end. Returns `None` if it is incomplete, damaged, or of another seed or point.
+    /// Parses a line, including its line end.
+    /// Returns `None` if it is incomplete, damaged, or of another seed or point.
     fn read(line: &str, seed: u64, point: &Point) -> Option<Self>;
 
     /// Returns the line, including its line end.
@@ -109,7 +111,8 @@ pub enum FolderState {
 #[doc(hidden)]
 pub use FolderState as Found;
 
-/// An incomplete folder, open for appending runs. It is locked against other processes where the file system supports locks.
+/// An incomplete folder, open for appending runs.
+/// It is locked against other processes where the file system supports locks.
 #[derive(Debug)]
 pub struct Folder {
     path: PathBuf,
@@ -120,7 +123,8 @@ pub struct Folder {
     pub runs: u64,
     /// Number of damaged or incomplete bytes that were removed from the end of the file when it was opened.
     pub cut_off: u64,
-    /// Number of intact runs that were removed on opening because they came after a damaged line. The file may have no gaps.
+    /// Number of intact runs that were removed on opening because they came after a damaged line.
+    /// The file may have no gaps.
     pub behind: u64,
     /// Description of the sweep.
     pub manifest: Box<Manifest>,
@@ -141,10 +145,12 @@ pub fn manifest(folder: &Path) -> Result<Option<Manifest>, FolderError> {
 }
 
 impl Folder {
-    /// Opens the folder of a sweep, and creates it if necessary. Passes the stored runs to `visit`, each with the index of its point.
+    /// Opens the folder of a sweep, and creates it if necessary.
+    /// Passes the stored runs to `visit`, each with the index of its point.
     ///
     /// # Errors
-    /// Fails if the folder holds another sweep, if another process is writing to it, or if a file operation fails.
+    /// Fails if the folder holds another sweep, if another process is writing to it, or if a file operation
+    /// fails.
     pub fn open<L: Line>(
         path: &Path,
         expected: &Manifest,
@@ -161,7 +167,8 @@ impl Folder {
         Folder::resume(path.to_owned(), file, Box::new(manifest), reader).map(FolderState::Open)
     }
 
-    /// Truncates the locked `file` after the last valid run that `reader` has read, so that new runs can be appended.
+    /// Truncates the locked `file` after the last valid run that `reader` has read, so that new runs can be
+    /// appended.
     fn resume(
         path: PathBuf,
         file: File,
@@ -176,7 +183,8 @@ impl Folder {
         Ok(Folder { path, file, file_len, unsynced_bytes: 0, runs, cut_off, behind, manifest })
     }
 
-    /// Removes all runs, so that the sweep can start again with the current engine. Returns the path of a backup of the old runs.
+    /// Removes all runs, so that the sweep can start again with the current engine.
+    /// Returns the path of a backup of the old runs.
     ///
     /// # Errors
     /// Fails if a file operation fails. The old runs are then still in at least one of the two files.
@@ -188,7 +196,8 @@ impl Folder {
             _ => self.path.join(format!("runs.engine-{engine}-{number}.jsonl")),
         };
         let backup = (1..).map(backup_path).find(|path| !path.exists()).expect("an unused file name exists");
-        // Copy before truncating, so that a crash never loses runs. Renaming is not an option, because the lock is on the original file.
+        // Copy before truncating, so that a crash never loses runs.
+        // Renaming is not an option, because the lock is on the original file.
         let result = std::fs::copy(&partial_path, &backup).and_then(|_| File::open(&backup)?.sync_all());
         result.map_err(io_error(format!("{}: cannot be written", backup.display())))?;
         sync_folder(&self.path);
@@ -202,7 +211,8 @@ impl Folder {
 
     rumormill_core::former_name!(begin_again => restart(self: &mut Self, current: &Manifest) -> Result<PathBuf, FolderError>);
 
-    /// Adds the current engine to the manifest. Call it before appending runs to a sweep that another engine began.
+    /// Adds the current engine to the manifest.
+    /// Call it before appending runs to a sweep that another engine began.
     ///
     /// # Errors
     /// Fails if the manifest cannot be written.
@@ -264,7 +274,8 @@ impl Folder {
     }
 }
 
-/// Opens and locks the file with the runs of an incomplete sweep, and creates it if necessary. Returns `None` if the sweep is complete.
+/// Opens and locks the file with the runs of an incomplete sweep, and creates it if necessary.
+/// Returns `None` if the sweep is complete.
 fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, FolderError> {
     if is_complete(path, expected)? {
         return Ok(None);
@@ -280,7 +291,8 @@ fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, 
         // Some file systems do not support locks. There, users must not start the same sweep twice.
         Ok(()) | Err(TryLockError::Error(_)) => true,
     };
-    // Another process may have finished the sweep since the first check. Then the file opened above is new and empty, and is removed.
+    // Another process may have finished the sweep since the first check.
+    // Then the file opened above is new and empty, and is removed.
     let has_finished_meanwhile = is_complete(path, expected);
     let is_empty = || partial_path.metadata().is_ok_and(|metadata| metadata.len() == 0);
     if has_lock && path.join(RUNS).exists() && is_empty() {
@@ -292,7 +304,8 @@ fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, 
     if has_lock { Ok(Some(file)) } else { Err(FolderError::Busy(name.to_string())) }
 }
 
-/// Converts a file to UTF-8 without a BOM, in case an editor changed its encoding. New lines are appended as UTF-8.
+/// Converts a file to UTF-8 without a BOM, in case an editor changed its encoding.
+/// New lines are appended as UTF-8.
 fn convert_to_utf8(path: &Path) -> std::io::Result<()> {
     const MAX_BOM_BYTES: u64 = 3;
     let Ok(file) = File::open(path) else { return Ok(()) };
@@ -330,7 +343,8 @@ fn write_manifest(path: &Path, manifest: &Manifest) -> Result<(), FolderError> {
 
 /// Returns whether the folder holds all runs of this sweep.
 fn is_complete(path: &Path, expected: &Manifest) -> Result<bool, FolderError> {
-    // Look for the runs first. A concurrent writer creates the manifest before the runs, so if the runs exist, the manifest is found too.
+    // Look for the runs first. A concurrent writer creates the manifest before the runs, so if the runs
+    // exist, the manifest is found too.
     let (has_runs, stored) = (path.join(RUNS).exists(), manifest(path)?);
     let name = || path.display().to_string();
     match stored.map(|stored| stored.differences(expected)) {
@@ -399,7 +413,8 @@ fn visit_valid_runs<L: Line>(
     Ok(())
 }
 
-/// Returns the keys of the figures stored for each run. `None` if the sweep is incomplete or its lines have no figures, as for `explore`.
+/// Returns the keys of the figures stored for each run.
+/// `None` if the sweep is incomplete or its lines have no figures, as for `explore`.
 pub fn stored_figure_keys(folder: &Path) -> Option<BTreeSet<String>> {
     let format = manifest(folder).ok()??.format;
     RunReader::open(&folder.join(RUNS), format).ok()?.figure_keys()

@@ -1,7 +1,7 @@
 //! Conversion of runs stored in format 1 to the current format.
 //!
-//! Format 1 had no checksums, and its keys of durations had no unit (`spread_to_95` instead of `spread_to_95_ns`). Figures that it did
-//! not store, such as `msgs_per_value`, stay missing.
+//! Format 1 had no checksums, and its keys of durations had no unit (`spread_to_95` instead of
+//! `spread_to_95_ns`). Figures that it did not store, such as `msgs_per_value`, stay missing.
 
 use serde_json::value::to_raw_value;
 
@@ -11,7 +11,8 @@ use crate::report::RawFields;
 /// Prefixes of the figures that are durations.
 const DURATION_PREFIXES: [&str; 2] = ["stable_latency_", "spread_to_"];
 
-/// Converts one JSON line of a sweep's results from format 1 to the current format. `None` if the line is damaged or incomplete.
+/// Converts one JSON line of a sweep's results from format 1 to the current format.
+/// `None` if the line is damaged or incomplete.
 pub(super) fn upgrade_line(line: &str) -> Option<String> {
     let mut fields: RawFields<'_> = serde_json::from_str(line.strip_suffix('\n')?).ok()?;
     let figures: RawFields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;

@@ -1,7 +1,8 @@
 //! The manifest of a sweep: its scenario, seeds, varied values and shard.
 //!
-//! Two manifests describe the same sweep if [`differences`](Manifest::differences) finds none. Scenarios are compared by their [`id`],
-//! which ignores everything that cannot change the outcome of a run: name, description, seed, and the expected verdict and digest.
+//! Two manifests describe the same sweep if [`differences`](Manifest::differences) finds none. Scenarios are
+//! compared by their [`id`], which ignores everything that cannot change the outcome of a run: name,
+//! description, seed, and the expected verdict and digest.
 
 use std::ops::Range;
 
@@ -27,7 +28,8 @@ pub struct Manifest {
     pub format: u32,
     /// Version of the program that started the sweep.
     pub version: String,
-    /// The [engines](crate::sim::ENGINE) that made the runs. There are several if different versions of the program contributed runs.
+    /// The [engines](crate::sim::ENGINE) that made the runs.
+    /// There are several if different versions of the program contributed runs.
     ///
     /// Manifests of early versions lack this field. For such a manifest, the engine number equals `format`.
     #[serde(default)]
@@ -41,11 +43,12 @@ pub struct Manifest {
     pub vary: Vec<Vary>,
     /// Which shard of the sweep this is, or `None` for the whole sweep.
     pub shard: Option<Shard>,
-    /// The bounds of an exploration; `None` for a sweep. An exploration reuses two other fields: `seeds` numbers the parts into which its
-    /// runs are split, and `vary` lists the numbers of deviations.
+    /// The bounds of an exploration; `None` for a sweep. An exploration reuses two other fields: `seeds`
+    /// numbers the parts into which its runs are split, and `vary` lists the numbers of deviations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explore: Option<Raw>,
-    /// Name of the protocol, or of the external program that ran as the nodes. Missing in manifests of early versions.
+    /// Name of the protocol, or of the external program that ran as the nodes.
+    /// Missing in manifests of early versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<String>,
     /// The scenario as it was read, including changes by `--set`.
@@ -64,8 +67,8 @@ fn deserialize_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Range
     seeds.ok_or_else(|| de::Error::custom(format!("`{text}` is not a range of seeds; write A..B")))
 }
 
-/// Returns a hash of everything in a scenario that can change its runs or their verdicts. The caller must fill in defaults first, so that
-/// equal scenarios have equal ids.
+/// Returns a hash of everything in a scenario that can change its runs or their verdicts.
+/// The caller must fill in defaults first, so that equal scenarios have equal ids.
 pub fn id(scenario: &Scenario) -> String {
     let relevant = Scenario {
         schema: None,
@@ -153,7 +156,8 @@ impl Manifest {
     /// Returns the points of the grid.
     ///
     /// # Errors
-    /// Fails if the varied values do not form a valid grid, which can only happen if the manifest was written by hand.
+    /// Fails if the varied values do not form a valid grid, which can only happen if the manifest was written
+    /// by hand.
     pub fn points(&self) -> Result<Vec<Point>, VaryError> {
         grid(&self.vary)
     }
@@ -175,7 +179,8 @@ impl Manifest {
         let bounds =
             |manifest: &Manifest| manifest.explore.as_ref().map_or(Value::Null, parse_json).to_string();
         add_if_different("bounds of the exploration", bounds(self), bounds(current));
-        // Another version may compute another id for the same scenario. So if the ids differ, compare the scenarios themselves.
+        // Another version may compute another id for the same scenario.
+        // So if the ids differ, compare the scenarios themselves.
         if self.id != current.id {
             let (stored_json, current_json) = (parse_json(&self.scenario), parse_json(&current.scenario));
             diff_json("", Some(&stored_json), Some(&current_json), &mut lines);
@@ -236,7 +241,8 @@ fn parse_json(raw: &Raw) -> Value {
     serde_json::from_str(&raw.0).unwrap_or(Value::Null)
 }
 
-/// Diffs two JSON values recursively, and adds a line for each difference. `path` is their dotted key; `None` is a missing key.
+/// Diffs two JSON values recursively, and adds a line for each difference.
+/// `path` is their dotted key; `None` is a missing key.
 fn diff_json(path: &str, stored: Option<&Value>, current: Option<&Value>, lines: &mut Vec<String>) {
     if stored == current || IGNORED_KEYS.contains(&path) {
         return;

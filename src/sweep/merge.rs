@@ -1,6 +1,7 @@
 //! Merging of the shards of a sweep into one folder.
 //!
-//! Shards that are missing, overlap or belong to another sweep are reported by name. Lines in the current format are copied unchanged.
+//! Shards that are missing, overlap or belong to another sweep are reported by name.
+//! Lines in the current format are copied unchanged.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -74,7 +75,8 @@ impl Part {
     }
 }
 
-/// Reads the manifests of the folders. Returns the manifest of the whole sweep, and the folders in the order of their seeds.
+/// Reads the manifests of the folders.
+/// Returns the manifest of the whole sweep, and the folders in the order of their seeds.
 ///
 /// # Errors
 /// Fails if the folders do not form one complete sweep.
@@ -119,7 +121,8 @@ fn read_part(path: &Path) -> Result<Part, MergeError> {
     Ok(Part { path: path.to_owned(), manifest, is_complete: path.join(folder::RUNS).exists() })
 }
 
-/// Returns a line for each incomplete folder, and for each gap in `seeds`. The parts must be sorted by seed and must not overlap.
+/// Returns a line for each incomplete folder, and for each gap in `seeds`.
+/// The parts must be sorted by seed and must not overlap.
 fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
     let (mut lines, mut gaps, mut covered_until) = (Vec::new(), Vec::new(), seeds.start);
     for part in parts {
@@ -137,7 +140,8 @@ fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
     lines
 }
 
-/// Returns advice on how to get the missing runs. It names the missing shards if all folders agree on the number of shards.
+/// Returns advice on how to get the missing runs.
+/// It names the missing shards if all folders agree on the number of shards.
 fn advise_on_missing(parts: &[Part]) -> String {
     let shard = |part: &Part| part.manifest.shard;
     let Some(count) = parts.iter().find_map(shard).map(Shard::count) else {
@@ -164,7 +168,8 @@ pub enum Merged {
     Stopped(u64),
 }
 
-/// Copies the runs of all parts to the folder `target`. `visit` gets each run with its index in `points`. Ends early once `stop` is set.
+/// Copies the runs of all parts to the folder `target`. `visit` gets each run with its index in `points`.
+/// Ends early once `stop` is set.
 ///
 /// # Errors
 /// Fails if a run is missing or damaged, or if a folder cannot be used.

@@ -26,13 +26,15 @@ pub struct RunLine {
     pub seed: u64,
     /// The stored line of JSON, including its line end.
     pub line: String,
-    /// A short text that identifies the kind of failure, for grouping. `None` if the run passed. A run with an unknown verdict has one, too.
+    /// A short text that identifies the kind of failure, for grouping. `None` if the run passed.
+    /// A run with an unknown verdict has one, too.
     pub fingerprint: Option<String>,
     /// Why the run failed, in a sentence with details.
     pub reason: Option<String>,
     /// Digest of the trace.
     pub digest: String,
-    /// Figures by JSON key. A value is `None` if there was nothing to measure, and infinite if the measured event never happened.
+    /// Figures by JSON key.
+    /// A value is `None` if there was nothing to measure, and infinite if the measured event never happened.
     pub figures: IndexMap<String, Option<f64>>,
 }
 
@@ -64,7 +66,8 @@ struct ParsedRunLine<'a> {
 impl RunLine {
     /// Creates the line for a run at a point of the grid.
     ///
-    /// Figures with a parameter, such as `time_to_all_within_400ms`, are stored only if `expect` bounds them or `requested` lists them.
+    /// Figures with a parameter, such as `time_to_all_within_400ms`, are stored only if `expect` bounds them
+    /// or `requested` lists them.
     pub fn new(scenario: &Scenario, point: &Point, summary: &Summary, requested: &[Column]) -> RunLine {
         let fingerprint = summary.fingerprint(scenario);
         let reason = fingerprint.as_ref().map(|fingerprint| {
@@ -88,7 +91,8 @@ impl RunLine {
         RunLine { seed: scenario.seed, line, fingerprint, reason, digest, figures }
     }
 
-    /// Returns how the run counts in a sweep. A run that misses a bound fails, although its judge lets it pass.
+    /// Returns how the run counts in a sweep.
+    /// A run that misses a bound fails, although its judge lets it pass.
     pub(crate) fn verdict(&self) -> Verdict {
         #[derive(Deserialize)]
         struct Stored<'a> {

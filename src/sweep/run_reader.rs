@@ -33,7 +33,8 @@ impl RunReader {
         Ok(RunReader { path, format, reader, buffer: Vec::new(), line_count: 0, valid_bytes: 0 })
     }
 
-    /// Reads the next run. Returns `None` at the end of the file, or if the line is damaged or belongs to another run.
+    /// Reads the next run.
+    /// Returns `None` at the end of the file, or if the line is damaged or belongs to another run.
     pub(super) fn next_run<L: Line>(&mut self, seed: u64, point: &Point) -> Result<Option<L>, FolderError> {
         let length = self.read_line()?;
         let run = self.normalized_line().and_then(|line| L::read(&line, seed, point));
@@ -44,7 +45,8 @@ impl RunReader {
         Ok(run)
     }
 
-    /// Reads the next line that is not blank. Returns the number of bytes read, which is 0 at the end of the file.
+    /// Reads the next line that is not blank.
+    /// Returns the number of bytes read, which is 0 at the end of the file.
     fn read_line(&mut self) -> Result<u64, FolderError> {
         let mut length = 0;
         loop {
@@ -60,7 +62,8 @@ impl RunReader {
 
     /// Returns the buffered line, converted to the current format and ending with `\n`.
     ///
-    /// Tolerates changes by editors and Git: `\r\n`, and a missing line end on the last line of a complete file.
+    /// Tolerates changes by editors and Git: `\r\n`, and a missing line end on the last line of a complete
+    /// file.
     fn normalized_line(&self) -> Option<Cow<'_, str>> {
         let line = std::str::from_utf8(&self.buffer).ok()?;
         let is_complete_file = self.path.ends_with(RUNS);

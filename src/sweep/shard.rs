@@ -1,6 +1,7 @@
 //! A shard of a sweep: a contiguous range of its seeds.
 //!
-//! This module knows nothing of job schedulers such as Slurm: the caller passes the shard's number and the number of shards.
+//! This module knows nothing of job schedulers such as Slurm: the caller passes the shard's number and the
+//! number of shards.
 
 use std::fmt;
 use std::ops::Range;

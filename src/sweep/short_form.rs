@@ -37,7 +37,8 @@ pub(crate) fn expand(text: &str) -> Result<String, String> {
     Ok(if is_short_form { ShortForm::parse(text)?.to_json() } else { text.to_owned() })
 }
 
-/// Converts each protocol in a comma-separated list to JSON. `gossip:fanout=3,anti_entropy=1s,flood` has two: gossip and flood.
+/// Converts each protocol in a comma-separated list to JSON.
+/// `gossip:fanout=3,anti_entropy=1s,flood` has two: gossip and flood.
 pub(super) fn expand_list(text: &str) -> Result<String, String> {
     let mut protocols: Vec<String> = Vec::new();
     for item in split_at_commas(text) {

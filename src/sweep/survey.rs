@@ -1,7 +1,8 @@
-//! Statistics over the runs of a sweep: the number of failures, their kinds, and the distribution of the figures.
+//! Statistics over the runs of a sweep: the number of failures, their kinds, and the distribution of the
+//! figures.
 //!
-//! The runs at each grid point are added in the order of their seeds. The first failure is that with the lowest seed at the first point
-//! that has one, even if the points take turns.
+//! The runs at each grid point are added in the order of their seeds. The first failure is that with the
+//! lowest seed at the first point that has one, even if the points take turns.
 
 use std::collections::BTreeMap;
 
@@ -43,8 +44,8 @@ pub struct Row {
     pub failures: u64,
     /// Seeds of the failing runs.
     pub failed_seeds: Vec<u64>,
-    /// `values[i]` holds the value of column `i` in each run that has one. If runs have an unknown verdict, one more list follows the
-    /// last column: the positions of these runs, counted from 0.
+    /// `values[i]` holds the value of column `i` in each run that has one. If runs have an unknown verdict,
+    /// one more list follows the last column: the positions of these runs, counted from 0.
     pub values: Vec<Vec<f64>>,
 }
 
@@ -169,7 +170,8 @@ impl SweepSummary {
         VerdictCount { runs: row.runs, failures: row.failures, unknown: self.unknown_runs(row).len() as u64 }
     }
 
-    /// Returns the first run with an unknown verdict: the index of its point, and its position among the runs of that point.
+    /// Returns the first run with an unknown verdict: the index of its point, and its position among the runs
+    /// of that point.
     pub(crate) fn first_unknown(&self) -> Option<(usize, u64)> {
         let mut rows = self.points.iter().enumerate();
         rows.find_map(|(point, row)| Some((point, *self.unknown_runs(row).first()? as u64)))

@@ -5,7 +5,8 @@ use crate::base::text::{WIDTH, csv_field, printable};
 /// A table with a heading row and rows of equal length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
-    /// The upper heading row, as (heading, number of columns that it spans). Columns outside any group have an empty heading.
+    /// The upper heading row, as (heading, number of columns that it spans).
+    /// Columns outside any group have an empty heading.
     pub groups: Vec<(String, usize)>,
     /// Number of leading columns that identify a row. They are repeated when a wide table is split.
     pub keys: usize,
@@ -43,7 +44,8 @@ impl Cell {
 }
 
 impl Table {
-    /// Returns the width of each column in characters. The first column of a group is widened until the group's heading fits.
+    /// Returns the width of each column in characters.
+    /// The first column of a group is widened until the group's heading fits.
     fn widths(&self) -> Vec<usize> {
         let width = |text: &str| text.chars().count();
         let mut widths: Vec<usize> = self.head.iter().map(|head| width(head)).collect();
@@ -59,8 +61,8 @@ impl Table {
         widths
     }
 
-    /// Formats the table for a terminal. A table that is too wide is split into several tables below each other, each starting with the
-    /// key columns.
+    /// Formats the table for a terminal. A table that is too wide is split into several tables below each
+    /// other, each starting with the key columns.
     pub fn aligned(&self) -> String {
         self.aligned_within(WIDTH)
     }

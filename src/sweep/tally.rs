@@ -28,7 +28,8 @@ pub struct SeedOutcome {
     pub figures: Vec<Option<f64>>,
 }
 
-/// Effects of faults, as (description, name of the figure that counts the effect). A pass proves little if none of these effects occurred.
+/// Effects of faults, as (description, name of the figure that counts the effect).
+/// A pass proves little if none of these effects occurred.
 pub const FAULT_EVENTS: [(&str, &str); 8] = [
     ("a message was lost", "dropped_by_loss"),
     ("a cut link dropped a message", "dropped_by_cut"),
@@ -79,7 +80,8 @@ pub struct SeedStats {
     pub warned: (u64, Option<String>),
     /// Number of seeds in which each of the events in [`FAULT_EVENTS`] happened.
     pub acted: [u64; FAULT_EVENTS.len()],
-    /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and the number of seeds in which they did.
+    /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and the number of seeds
+    /// in which they did.
     pub reached: Vec<(&'static str, u64)>,
     /// `values[i]` holds the value of column `i` in each run that has one.
     pub values: Vec<Vec<f64>>,
@@ -126,7 +128,8 @@ impl SeedStats {
         self.verdicts().failure_rate()
     }
 
-    /// Returns the exit code of the command: 0 if all seeds pass, 1 if any fails, 2 if none fails but a verdict is unknown.
+    /// Returns the exit code of the command: 0 if all seeds pass, 1 if any fails, 2 if none fails but a
+    /// verdict is unknown.
     pub fn exit_code(&self) -> u8 {
         crate::report::exit_code(self.verdicts().verdict())
     }
@@ -144,7 +147,8 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// Computes the proportion of `failures` in `runs` with the Wilson score interval (1927), which stays accurate near zero.
+    /// Computes the proportion of `failures` in `runs` with the Wilson score interval (1927), which stays
+    /// accurate near zero.
     pub fn from_counts(failures: u64, runs: u64) -> Rate {
         /// The 97.5th percentile of the standard normal distribution, for a two-sided 95 % interval.
         const Z: f64 = 1.959_963_984_540_054;

@@ -1,7 +1,8 @@
 //! The settings that a sweep varies, and the grid of all their combinations.
 //!
-//! As with `--set`, a value that is not JSON is a string. Values are compared by their normal form: `{"gossip":{}}` and
-//! `{ "gossip": {} }` are the same value. This module does not know which keys a scenario has.
+//! As with `--set`, a value that is not JSON is a string. Values are compared by their normal form:
+//! `{"gossip":{}}` and `{ "gossip": {} }` are the same value. This module does not know which keys a scenario
+//! has.
 
 use std::fmt;
 use std::str::FromStr;
@@ -99,7 +100,8 @@ impl Vary {
     }
 }
 
-/// Canonicalizes JSON: removes whitespace, sorts keys, and writes `1.0` as `1`. Invalid JSON is returned unchanged.
+/// Canonicalizes JSON: removes whitespace, sorts keys, and writes `1.0` as `1`.
+/// Invalid JSON is returned unchanged.
 fn normal_form(json: &str) -> String {
     fn normalize(value: &Value) -> String {
         match value {
@@ -142,7 +144,8 @@ fn parse_range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
     Ok(Some((i128::from(first)..end).map(|value| Raw(value.to_string())).collect()))
 }
 
-/// Parses a comma-separated list of JSON values, such as `1,[2,3]`. In other lists, such as `grid,ring`, non-JSON items become strings.
+/// Parses a comma-separated list of JSON values, such as `1,[2,3]`.
+/// In other lists, such as `grid,ring`, non-JSON items become strings.
 fn parse_list(text: &str) -> Vec<Raw> {
     // Replace line ends inside JSON, because each run is stored on one line.
     let to_single_line = |raw: &RawValue| Raw(raw.get().replace(['\n', '\r'], " "));
@@ -184,7 +187,8 @@ impl Point {
 
     rumormill_core::former_name!(short => short_label(self: &Self) -> String);
 
-    /// Returns only the settings that describe the environment, such as `network.loss`: all except `protocol` and `topology`.
+    /// Returns only the settings that describe the environment, such as `network.loss`: all except `protocol`
+    /// and `topology`.
     pub fn environment(&self) -> Point {
         let is_environment =
             |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
@@ -193,13 +197,15 @@ impl Point {
 
     rumormill_core::former_name!(given => environment(self: &Self) -> Point);
 
-    /// Returns the point with each value as canonical JSON, so that equal points of two sweeps have the same text.
+    /// Returns the point with each value as canonical JSON, so that equal points of two sweeps have the same
+    /// text.
     #[must_use]
     pub fn in_normal_form(&self) -> Point {
         Point(self.0.iter().map(|(key, value)| (key.clone(), Raw(normal_form(&value.0)))).collect())
     }
 
-    /// Returns whether a stored run was made at this point. `set` is the run's JSON object of varied settings; formatting is ignored.
+    /// Returns whether a stored run was made at this point.
+    /// `set` is the run's JSON object of varied settings; formatting is ignored.
     pub fn is_stored_as(&self, set: Option<&RawValue>) -> bool {
         match (self.json(), set.map(RawValue::get)) {
             (Some(json), Some(stored)) => json.0 == stored || normal_form(&json.0) == normal_form(stored),
@@ -244,7 +250,8 @@ pub fn label(value: &Raw) -> String {
     if settings.is_empty() { name } else { format!("{name}:{}", settings.join(",")) }
 }
 
-/// Returns the Cartesian product of the values; the last key changes fastest. If nothing is varied, there is one empty point.
+/// Returns the Cartesian product of the values; the last key changes fastest.
+/// If nothing is varied, there is one empty point.
 ///
 /// # Errors
 /// Fails if a key is varied twice or the grid has too many points.

@@ -1,5 +1,5 @@
-//! A gossip protocol: a node sends each new value to a few random peers at once. At regular intervals it also sends all its values to one peer,
-//! so that lost messages are repaired.
+//! A gossip protocol: a node sends each new value to a few random peers at once.
+//! At regular intervals it also sends all its values to one peer, so that lost messages are repaired.
 //!
 //! To see the tests find a bug, move the `ctx.sync` in `on_request` behind the reply.
 
@@ -97,7 +97,8 @@ impl Node for MyNode {
     }
 
     fn on_timer(&mut self, Timer::Repair: Timer, ctx: &mut Context<'_, Self>) {
-        // In turn, because random choices would leave out a peer for ten seconds in about one of a thousand runs.
+        // In turn, because random choices would leave out a peer for ten seconds in about one of a thousand
+        // runs.
         let peers = || ctx.nodes().iter().filter(|node| *node != ctx.me());
         if let Some(next) = peers().find(|peer| *peer > self.repaired).or(peers().next()) {
             self.repaired = next;
@@ -110,14 +111,16 @@ impl Node for MyNode {
         &self.seen
     }
 
-    /// `replay` and `view` show how each event changes this. It is sorted, so that nodes with the same values have equal states.
+    /// `replay` and `view` show how each event changes this.
+    /// It is sorted, so that nodes with the same values have equal states.
     fn inspect_state(&self) -> impl Serialize {
         BTreeSet::from_iter(self.seen.iter())
     }
 }
 
 impl MyNode {
-    /// Forwards a value if it is new. The events tell the judge which nodes have the value: it may only be lost with the last disk that had it.
+    /// Forwards a value if it is new. The events tell the judge which nodes have the value: it may only be
+    /// lost with the last disk that had it.
     fn learn(&mut self, value: Value, hops: u32, from: Option<NodeId>, ctx: &mut Context<'_, Self>) {
         if self.seen.insert(value.clone()) {
             let tell = Message::Tell { message: value.clone(), hops: hops + 1 };

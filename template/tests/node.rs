@@ -51,7 +51,8 @@ fn a_value_survives_a_crash() {
 
 const STORM: &str = include_str!("../storm.json");
 
-/// If it fails, it prints a diagram of the smallest run that fails for the same reason, and a test that repeats it.
+/// If it fails, it prints a diagram of the smallest run that fails for the same reason, and a test that
+/// repeats it.
 #[test]
 fn the_scenario_passes() {
     assert_seeds_pass::<MyNode>(STORM, 0..10);

@@ -20,7 +20,8 @@ const WORKLOADS: [&str; 11] = [
     "membership",
 ];
 
-/// Tests nodes that never talk to each other, and opens the page `MODE.html`. Returns the evidence for the worst problem.
+/// Tests nodes that never talk to each other, and opens the page `MODE.html`.
+/// Returns the evidence for the worst problem.
 fn open_failure(workspace: &Workspace, chrome: &mut Chrome, workload: &str, mode: &str) -> Json {
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/isolated_node.py");
     let report = workspace.rumormill(&format!(
@@ -45,7 +46,8 @@ fn is_marked(chrome: &mut Chrome, canvas: &str, position: &str) -> bool {
     is_marked == true
 }
 
-/// Checks that the cursor is at the time of the evidence, and that the cluster, the timeline and the details mark the failure.
+/// Checks that the cursor is at the time of the evidence, and that the cluster, the timeline and the details
+/// mark the failure.
 #[track_caller]
 fn assert_at_failure(chrome: &mut Chrome, evidence: &Json, name: &str) {
     let offending = evidence["offending"].as_u64().map(|position| &evidence["operations"][position as usize]);

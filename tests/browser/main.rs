@@ -1,6 +1,8 @@
-//! Pages in a real browser: `cargo test --test browser`. It needs Chromium, so `cargo test` alone leaves it out.
+//! Pages in a real browser: `cargo test --test browser`.
+//! It needs Chromium, so `cargo test` alone leaves it out.
 //!
-//! With `-- pictures` it makes the screenshots of docs/guides/seeing.md in place of the tests. Other words select tests by name; "labels" needs the pages of the others.
+//! With `-- pictures` it makes the screenshots of docs/guides/seeing.md in place of the tests.
+//! Other words select tests by name; "labels" needs the pages of the others.
 #![expect(clippy::print_stdout, reason = "it prints how long pages take")]
 #![expect(clippy::unwrap_used, clippy::disallowed_methods, reason = "it is a test, and looks for a browser")]
 
@@ -116,7 +118,8 @@ fn text(chrome: &mut Chrome, selector: &str) -> String {
     chrome.eval(&format!("document.querySelector('{selector}').textContent")).as_str().unwrap().to_owned()
 }
 
-/// Returns the brightness of a pixel just below the name of a node, from 0 to 765. It does not depend on colour vision.
+/// Returns the brightness of a pixel just below the name of a node, from 0 to 765.
+/// It does not depend on colour vision.
 fn brightness(chrome: &mut Chrome, node: u32) -> u64 {
     let dot = format!(
         "(() => {{ const map = document.getElementById('map'), ratio = map.width / map.clientWidth, dot = document.createElement('canvas'); \
@@ -546,7 +549,8 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
     }
 }
 
-/// Runs, each with its minimum number of events and the maximum milliseconds until its page is painted. A busy machine may take twice as long.
+/// Runs, each with its minimum number of events and the maximum milliseconds until its page is painted.
+/// A busy machine may take twice as long.
 const TIMED_RUNS: [(&str, u64, u64); 4] = [
     ("quickstart", 10_000, 500),
     ("thousand-nodes --set workload.broadcast.rate=5", 100_000, 500),
@@ -554,7 +558,8 @@ const TIMED_RUNS: [(&str, u64, u64); 4] = [
     ("failure-detector", 4_000_000, 500),
 ];
 
-/// Returns the milliseconds until a page is painted, and those of the median and the slowest frame while its cursor moves.
+/// Returns the milliseconds until a page is painted, and those of the median and the slowest frame while its
+/// cursor moves.
 fn measure_page(workspace: &Workspace, chrome: &mut Chrome) -> (u64, u64, u64) {
     chrome.new_page();
     let painted = chrome.open(&workspace.file("timed.html"));

@@ -1,7 +1,8 @@
-//! Compares the simulator with the epidemic mathematics: a simulated cluster of gossip nodes must spread a rumour as the exact answer says.
+//! Compares the simulator with the epidemic mathematics: a simulated cluster of gossip nodes must spread a
+//! rumour as the exact answer says.
 //!
-//! With constant latency, no loss and no repair, gossip is the mode push-once that never pushes back to the sender. A chi-square test
-//! compares the final numbers of informed nodes.
+//! With constant latency, no loss and no repair, gossip is the mode push-once that never pushes back to the
+//! sender. A chi-square test compares the final numbers of informed nodes.
 
 use rumormill::epidemic::{Mode, Sender, Setting, answer, monte_carlo};
 use rumormill::id::{ClientId, NodeId};
@@ -58,7 +59,8 @@ fn spread_rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
     *sim.witness()
 }
 
-/// Returns by how many standard deviations the chi-square of the counts lies above its mean. Rare counts share a cell.
+/// Returns by how many standard deviations the chi-square of the counts lies above its mean.
+/// Rare counts share a cell.
 fn chi_square_z_score(counts: &[u64], expected: &[f64]) -> f64 {
     let total: u64 = counts.iter().sum();
     let (mut chi_square, mut cells, mut rare) = (0.0, 0.0, (0.0, 0.0));

@@ -1,4 +1,5 @@
-//! What tests of consensus need from a cluster: held links, isolated nodes, invariants as the verdict, and the check for determinism.
+//! What tests of consensus need from a cluster: held links, isolated nodes, invariants as the verdict, and
+//! the check for determinism.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,6 +1,7 @@
 //! Runs the program as users and scripts do, each time in a folder of its own.
 //!
-//! Results go to stdout and diagnostics to stderr. Each way to end has its exit code, and each error says what to do.
+//! Results go to stdout and diagnostics to stderr.
+//! Each way to end has its exit code, and each error says what to do.
 
 use std::collections::BTreeSet;
 use std::process::Stdio;

@@ -73,14 +73,15 @@ fn storm() -> impl Strategy<Value = Storm> {
 }
 
 impl Storm {
-    /// Returns whether the fault could have had an effect. A fault of links has none if the nodes send no messages.
+    /// Returns whether the fault could have had an effect.
+    /// A fault of links has none if the nodes send no messages.
     fn could_affect(&self, summary: &Summary) -> bool {
         let befalls_hosts = |trouble: &Trouble| trouble.kind >= PAUSE;
         summary.counters.sent > summary.counters.services || self.faults.iter().any(befalls_hosts)
     }
 
-    /// Returns the storm as a scenario file. At most one disk is lost, because losing two may destroy a value for good. No disk is lost if
-    /// the workload does not require protocols to survive that.
+    /// Returns the storm as a scenario file. At most one disk is lost, because losing two may destroy a value
+    /// for good. No disk is lost if the workload does not require protocols to survive that.
     fn file(&self, protocol: &str, workload: &str) -> String {
         let node = |at: u32| format!("n{}", at % self.nodes);
         let mut operations: Vec<String> = Vec::new();
@@ -118,8 +119,8 @@ impl Storm {
             };
             faults.push(format!(r#"{{ "at": "{at}ms", "for": "{lasts}ms", "fault": {fault} }}"#));
         }
-        // Operations are listed if the workload is known here. Otherwise they are drawn, at a rate so high that almost every fault
-        // coincides with one.
+        // Operations are listed if the workload is known here.
+        // Otherwise they are drawn, at a rate so high that almost every fault coincides with one.
         let operations = match workload {
             "broadcast" => format!("\n  \"operations\": [{}],", operations.join(",\n    ")),
             _ => String::new(),
@@ -190,7 +191,8 @@ fn flood_converges_with_every_overlay_and_with_batches() {
     }
 }
 
-/// Runs storms over a protocol with these settings. The storm that breaks it is stored in a file named after the case.
+/// Runs storms over a protocol with these settings.
+/// The storm that breaks it is stored in a file named after the case.
 fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
     let (cases, acting) = (Cell::new(0_u32), Cell::new(0_u32));
     let protocol = format!(r#"{{ "{name}": {knobs} }}"#);

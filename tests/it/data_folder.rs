@@ -1,4 +1,5 @@
-//! A node that runs for real keeps its durable state: under `serve --data`, and in an event loop of one's own.
+//! A node that runs for real keeps its durable state: under `serve --data`, and in an event loop of one's
+//! own.
 
 use rumormill::data_folder::DataFolder;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Figures agree with their definitions in the glossary.
 //!
-//! These modules read the trace of a run as an outsider does, and compute each figure from its sentence in `docs/reference/glossary.md`. They use no code of
-//! the library.
+//! These modules read the trace of a run as an outsider does, and compute each figure from its sentence in
+//! `docs/reference/glossary.md`. They use no code of the library.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,7 +75,8 @@ fn text<'a>(line: &'a Value, key: &str) -> &'a str {
     line[key].as_str().unwrap_or_else(|| panic!("there is {key} in {line}"))
 }
 
-/// Returns a quantile of durations: the shortest one within which this share of all items had ended. `None` is an item that never ended.
+/// Returns a quantile of durations: the shortest one within which this share of all items had ended.
+/// `None` is an item that never ended.
 fn quantile(times: &[Option<u64>], thousandths: usize) -> Value {
     let mut times = times.to_vec();
     times.sort_by_key(|time| time.unwrap_or(u64::MAX));

@@ -14,7 +14,8 @@ use crate::support::few_or_many;
 /// The values of one setting.
 type Setting = (&'static str, &'static [&'static str]);
 
-/// Settings of any scenario. Some of them have an effect only beside others, or only on what is in flight when the run ends.
+/// Settings of any scenario.
+/// Some of them have an effect only beside others, or only on what is in flight when the run ends.
 const OF_ALL: &[Setting] = &[
     ("profile", &["\"ideal\"", "\"maelstrom\""]),
     (

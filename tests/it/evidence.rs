@@ -1,4 +1,5 @@
-//! Evidence in special histories, in stopped runs, and in the files of runs with programs. `liars/evidence.rs` checks that of each judge.
+//! Evidence in special histories, in stopped runs, and in the files of runs with programs.
+//! `liars/evidence.rs` checks that of each judge.
 
 use rumormill::id::ClientId;
 use rumormill::node::{Call, Context, ErrorCode, Invariants, Node, Rejection};
@@ -139,7 +140,8 @@ impl Node for Obedient {
     }
 }
 
-/// Returns a scenario in which n1 gets `word` at 1 s. This request is the first in the file, but the second in the history.
+/// Returns a scenario in which n1 gets `word` at 1 s.
+/// This request is the first in the file, but the second in the history.
 fn scenario_with(protocol: &str, word: &str) -> String {
     format!(
         r#"{{ "name": "x", "nodes": 3, "protocol": {{ "{protocol}": {{}} }}, "workload": {{ "echo": {{ "time_limit": "2s" }} }},

@@ -1,4 +1,5 @@
-//! `explore` makes each possible run exactly once, finds the known failures, and continues after it was killed.
+//! `explore` makes each possible run exactly once, finds the known failures, and continues after it was
+//! killed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -94,7 +95,8 @@ fn describe_sets(sets: Vec<Vec<Deviation>>) -> BTreeSet<String> {
     all
 }
 
-/// With `without_retries`, flood sends one message between two nodes. The list of all possible deviations was written by hand.
+/// With `without_retries`, flood sends one message between two nodes.
+/// The list of all possible deviations was written by hand.
 #[test]
 fn runs_between_two_nodes_match_a_list_made_by_hand() {
     let scenario = base(of::<Flood>(), &small_scenario::<Flood>(2, r#"{ "flood": { "retry": null } }"#, ""));
@@ -157,8 +159,8 @@ impl Observer for Messages {
     }
 }
 
-/// Finds the same sets without the order of decisions: each message of each run may also be lost, as long as all messages that were to be
-/// lost are still sent.
+/// Finds the same sets without the order of decisions: each message of each run may also be lost, as long as
+/// all messages that were to be lost are still sent.
 fn by_brute_force(
     protocol: &dyn Protocol,
     scenario: &Scenario,

@@ -1,4 +1,5 @@
-//! What a pass says about faults: it counts those that took effect, each under its own name, and claims nothing about the others.
+//! What a pass says about faults: it counts those that took effect, each under its own name, and claims
+//! nothing about the others.
 
 use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::root;

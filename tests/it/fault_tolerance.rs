@@ -1,5 +1,5 @@
-//! Protocols survive each class of faults that their workload requires: with few and with more nodes, with and without latency, over
-//! several seeds.
+//! Protocols survive each class of faults that their workload requires: with few and with more nodes, with
+//! and without latency, over several seeds.
 
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

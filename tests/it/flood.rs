@@ -23,7 +23,8 @@ fn tree(branches: u32) -> Overlay {
     Overlay::Tree(branches.try_into().unwrap())
 }
 
-/// Runs forty broadcasts over four seconds. No answer takes a second, and at the end all nodes have all values.
+/// Runs forty broadcasts over four seconds.
+/// No answer takes a second, and at the end all nodes have all values.
 fn run_without_faults(seed: u64, topology: Topology, config: Config) -> Counters {
     let broadcast = |number: u32| Operation {
         at: Time::ZERO + Span::from_millis(3_000 + 97 * u64::from(number)),
@@ -94,7 +95,8 @@ fn batching_joins_values_into_one_message() {
         let counts = [0, 200, 1_000].map(|batch| sent(overlay, batch, None));
         assert!(counts[1] * 10 < counts[0] * 9 && counts[2] * 3 < counts[1] * 2, "{overlay:?}: {counts:?}");
     }
-    // Each value once to the hub (except the values that clients sent to it), and one message per link for each flush.
+    // Each value once to the hub (except the values that clients sent to it), and one message per link for
+    // each flush.
     let (sent, handed) = (sent(Overlay::Star, 0, Some(10_000)), u64::from(ADDS / NODES) + 1);
     assert_eq!(sent, u64::from(ADDS) - handed + u64::from(NODES - 1));
 }

@@ -1,4 +1,5 @@
-//! Time grows linearly with the number of faults, of adds and of wrong values: eight times as many take about eight times as long.
+//! Time grows linearly with the number of faults, of adds and of wrong values: eight times as many take about
+//! eight times as long.
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Node};
@@ -23,9 +24,11 @@ fn cpu_millis(work: impl Fn()) -> f64 {
     now() - began
 }
 
-/// Checks that eight times as much takes less than 16 times as long. With quadratic growth it would take 64 times as long.
+/// Checks that eight times as much takes less than 16 times as long.
+/// With quadratic growth it would take 64 times as long.
 ///
-/// The speed of a busy machine changes between two measurements, so the check passes if any of five attempts does.
+/// The speed of a busy machine changes between two measurements, so the check passes if any of five attempts
+/// does.
 fn assert_linear(count: usize, work: impl Fn(usize)) {
     let millis = |count| cpu_millis(|| work(count));
     let mut attempts = Vec::new();

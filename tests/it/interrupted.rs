@@ -1,4 +1,5 @@
-//! Ctrl-C and SIGTERM: long commands exit with 130 and print what they have. (Stored sweeps: `sweep/interrupted.rs`.)
+//! Ctrl-C and SIGTERM: long commands exit with 130 and print what they have.
+//! (Stored sweeps: `sweep/interrupted.rs`.)
 #![cfg(target_os = "linux")]
 
 use std::io::Read as _;
@@ -33,7 +34,8 @@ fn has_signal_handlers(process: u32) -> bool {
     [2, 15].iter().all(|signal| caught & (1 << (signal - 1)) != 0)
 }
 
-/// Waits until a process has used half a second of CPU time, which suffices for dozens of short runs however busy the machine is.
+/// Waits until a process has used half a second of CPU time, which suffices for dozens of short runs however
+/// busy the machine is.
 fn wait_for_work(child: &Child) {
     const TICKS: u64 = 50;
     loop {

@@ -1,5 +1,5 @@
-//! The request rate. In the profile "maelstrom" and in real time clients form a closed loop, so slow nodes get requests only as fast as
-//! they answer.
+//! The request rate. In the profile "maelstrom" and in real time clients form a closed loop, so slow nodes
+//! get requests only as fast as they answer.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,7 @@
 //! Integration tests of the library and the program. Each module covers one feature.
 //!
-//! These tests are quick. A suite that starts many traced programs, or runs in real time, belongs to `tests/long/`.
+//! These tests are quick.
+//! A suite that starts many traced programs, or runs in real time, belongs to `tests/long/`.
 #![allow(
     clippy::unwrap_used,
     clippy::disallowed_methods,

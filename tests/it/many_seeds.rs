@@ -1,4 +1,5 @@
-//! The command `test` has the options of Maelstrom and runs in virtual time. It counts the failures of many seeds and saves the first.
+//! The command `test` has the options of Maelstrom and runs in virtual time.
+//! It counts the failures of many seeds and saves the first.
 
 use serde_json::Value as Json;
 
@@ -159,7 +160,8 @@ fn too_low_availability_fails_the_test() {
     assert_eq!(workspace.run(crashing.into_iter().chain(["0.1"])).code, 0);
 }
 
-/// If all nodes were down for most of a run, there would be too few responses for a verdict, and the exit code would be 2.
+/// If all nodes were down for most of a run, there would be too few responses for a verdict, and the exit
+/// code would be 2.
 #[cfg(unix)]
 #[test]
 fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {

@@ -1,7 +1,7 @@
 //! What a test may need from its machine, how each need is probed, and how to meet it.
 //!
-//! A probe tries the capability itself. It never runs rumormill, whose bugs would otherwise skip the tests that
-//! should find them.
+//! A probe tries the capability itself.
+//! It never runs rumormill, whose bugs would otherwise skip the tests that should find them.
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[path = "needs/tracing.rs"]

@@ -1,4 +1,5 @@
-//! What the nemesis and `load_ranges` draw: outages of all nodes, a delay before the first fault, and settings of the load.
+//! What the nemesis and `load_ranges` draw: outages of all nodes, a delay before the first fault, and
+//! settings of the load.
 
 use std::collections::BTreeSet;
 

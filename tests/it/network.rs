@@ -1,7 +1,8 @@
 //! The rules of the simulated network, of faults and of clients, as a table of tests.
 //!
-//! A [`Probe`] is a node that only follows the requests of clients. A [`Transcript`] has one line per event. Each test gives a network,
-//! faults and requests, and the lines that must follow. Networks and faults are written as in a scenario file. Only the public API is used.
+//! A [`Probe`] is a node that only follows the requests of clients. A [`Transcript`] has one line per event.
+//! Each test gives a network, faults and requests, and the lines that must follow. Networks and faults are
+//! written as in a scenario file. Only the public API is used.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
@@ -21,7 +22,8 @@ mod unequal;
 
 // ---- the node
 
-/// A request to a probe. It answers all but `Hold` at once, with the count on its disk, or with its clock in milliseconds.
+/// A request to a probe.
+/// It answers all but `Hold` at once, with the count on its disk, or with its clock in milliseconds.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 enum Ask {
     Count,
@@ -251,8 +253,8 @@ fn fault(interval: &str, kind: Value) -> Fault {
     Fault { at, lasts, fault: serde_json::from_value(kind).expect("a fault") }
 }
 
-/// Parses "1s n0>n1 m3", "1s n0>n1 m1..m9", "1s n0 set t1 2s", "1s n0 cancel t1" or "1s n0 count" (add, hold, shout, clock). A client may
-/// come first. A question mark at the end makes the request a read.
+/// Parses "1s n0>n1 m3", "1s n0>n1 m1..m9", "1s n0 set t1 2s", "1s n0 cancel t1" or "1s n0 count" (add, hold,
+/// shout, clock). A client may come first. A question mark at the end makes the request a read.
 fn parse_request(text: &str, turn: u32) -> Operation<Ask> {
     let effect = if text.ends_with('?') { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
     let words: Vec<&str> = text.trim_end_matches('?').split(' ').collect();
@@ -622,7 +624,8 @@ fn in_a_random_ring_each_node_sees_a_different_majority() {
             |node: u32, seen: &BTreeSet<u32>| seen.iter().all(|other| sees[*other as usize].contains(&node));
         let symmetric = (0..).zip(&sees).all(|(node, seen)| back(node, seen));
         let distinct = sees.iter().collect::<BTreeSet<_>>().len() == sees.len();
-        // If the number of nodes and the number of peers for a majority are both odd, one node has one peer more.
+        // If the number of nodes and the number of peers for a majority are both odd, one node has one peer
+        // more.
         let surplus = sees.iter().map(BTreeSet::len).sum::<usize>() - sees.len() * (sees.len() / 2 + 1);
         let bare = surplus == usize::from(nodes > 3 && nodes % 4 == 3);
         if !(majority && bare && symmetric == (nodes > 3) && distinct) {

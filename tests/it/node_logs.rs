@@ -1,4 +1,5 @@
-//! The logs of nodes are on the timeline of a run, and reading them never changes the run. This file has the notes of Rust nodes.
+//! The logs of nodes are on the timeline of a run, and reading them never changes the run.
+//! This file has the notes of Rust nodes.
 
 use std::cell::Cell;
 use std::fmt;

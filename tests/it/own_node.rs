@@ -1,4 +1,5 @@
-//! A user's node gets every command through `cli::main`, both in a new crate and in the example of the documentation.
+//! A user's node gets every command through `cli::main`, both in a new crate and in the example of the
+//! documentation.
 
 use std::process::Output;
 
@@ -65,7 +66,8 @@ fn own_nodes_get_every_command() {
     {
         let mut test = fixed_command(&program);
         test.args(["test", "-w", "broadcast", "--node-count", "1", "--time-limit", "1", "--timeout", "0.2"]);
-        // A process in its own session that keeps stdout open hides the end of the node, unless it is killed, too.
+        // A process in its own session that keeps stdout open hides the end of the node, unless it is killed,
+        // too.
         let script = "setsid sleep 9 & exit 3";
         let tested =
             test.args(["--verbose", "--settle", "0", "--bin", "sh", "--", "-c", script]).output().unwrap();

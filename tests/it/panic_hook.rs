@@ -1,4 +1,5 @@
-//! The panic hook of a program that uses the library. A process has one hook, so the test runs in a process of its own.
+//! The panic hook of a program that uses the library.
+//! A process has one hook, so the test runs in a process of its own.
 
 use std::panic::{catch_unwind, set_hook};
 use std::sync::Mutex;

@@ -28,7 +28,8 @@ fn data<'a>(page: &'a str, name: &str) -> &'a str {
     rest.split_once("</script>").unwrap().0
 }
 
-/// Returns all tags, in order. The lines of a text in a drawing count as one, because their number depends on its length.
+/// Returns all tags, in order.
+/// The lines of a text in a drawing count as one, because their number depends on its length.
 fn tags(markup: &str) -> Vec<&str> {
     let names = markup.split('<').skip(1).map(|rest| rest.split([' ', '>', '\n', '/']).next().unwrap());
     let mut names: Vec<&str> = names.filter(|name| !name.is_empty()).collect();

@@ -1,7 +1,7 @@
 //! Runs the compiled program in a temporary folder and captures its output and its exit code.
 //!
-//! This module knows nothing about scenarios. The program runs as in a script: its output is not a terminal. It gets the same environment
-//! variables on every machine.
+//! This module knows nothing about scenarios. The program runs as in a script: its output is not a terminal.
+//! It gets the same environment variables on every machine.
 
 use std::ffi::{OsStr, OsString};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -30,7 +30,8 @@ const INHERITED_VARIABLES: &str = "TMPDIR LD_LIBRARY_PATH CARGO_HOME RUSTUP_HOME
 /// A temporary folder in which the program runs. It is deleted when dropped.
 pub(crate) struct Workspace(TempDir);
 
-/// Returns the path of the program. The path has no spaces, so that tests can split the commands that the program prints into words.
+/// Returns the path of the program.
+/// The path has no spaces, so that tests can split the commands that the program prints into words.
 pub(crate) fn program() -> &'static Path {
     static PATH: LazyLock<PathBuf> = LazyLock::new(|| {
         let built = cargo_bin!("rumormill").to_owned();
@@ -52,7 +53,8 @@ pub(crate) fn program() -> &'static Path {
     &PATH
 }
 
-/// Returns a command whose environment does not depend on the user's. Tests start all programs this way, except cargo.
+/// Returns a command whose environment does not depend on the user's.
+/// Tests start all programs this way, except cargo.
 ///
 /// `src/test_mode.rs` keeps the date and the speed of the machine out of its results.
 pub(crate) fn fixed_command(program: impl AsRef<OsStr>) -> std::process::Command {
@@ -69,7 +71,8 @@ pub(crate) fn send_signal(child: &std::process::Child, signal: Signal) {
     kill_process(Pid::from_child(child), signal).expect("a child can be signalled");
 }
 
-/// Returns PATH with the Python interpreter in front. A launcher script such as pyenv's starts slowly, and tests start hundreds of nodes.
+/// Returns PATH with the Python interpreter in front.
+/// A launcher script such as pyenv's starts slowly, and tests start hundreds of nodes.
 pub(crate) fn search_path() -> &'static OsString {
     static PATH: LazyLock<OsString> = LazyLock::new(|| {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
@@ -93,7 +96,8 @@ pub(crate) fn search_path() -> &'static OsString {
     &PATH
 }
 
-/// Returns the first `python3` in `path` that is not a script, or else the interpreter that the script starts.
+/// Returns the first `python3` in `path` that is not a script, or else the interpreter that the script
+/// starts.
 fn python_interpreter(path: &OsString) -> Option<PathBuf> {
     let is_binary = |file: &PathBuf| std::fs::read(file).is_ok_and(|bytes| !bytes.starts_with(b"#!"));
     std::env::split_paths(path).map(|folder| folder.join("python3")).find(is_binary).or_else(|| {
@@ -103,7 +107,8 @@ fn python_interpreter(path: &OsString) -> Option<PathBuf> {
     })
 }
 
-/// Returns the path of an example. Under cargo it is built first, because `cargo test --test it` alone would leave an old version.
+/// Returns the path of an example.
+/// Under cargo it is built first, because `cargo test --test it` alone would leave an old version.
 pub(crate) fn example(name: &str) -> PathBuf {
     static BUILT: Once = Once::new();
     let folder = cargo_bin!("rumormill").parent().expect("a program lies in a folder");
@@ -195,7 +200,8 @@ impl Workspace {
 }
 
 impl CommandOutput {
-    /// Returns whether stdout begins with this verdict, and a line below its sentence begins with this subject.
+    /// Returns whether stdout begins with this verdict, and a line below its sentence begins with this
+    /// subject.
     pub(crate) fn has_header(&self, verdict: &str, subject: &str) -> bool {
         self.stdout.starts_with(&format!("{verdict}  "))
             && self.stdout.contains(&format!("\n      {subject}"))
@@ -220,7 +226,8 @@ impl CommandOutput {
         self.stdout.contains(words) || self.in_one_line().contains(words)
     }
 
-    /// Returns the items of a list whose lines begin with `mark`. Continuation lines are joined to their item.
+    /// Returns the items of a list whose lines begin with `mark`.
+    /// Continuation lines are joined to their item.
     pub(crate) fn items(&self, mark: &str) -> Vec<String> {
         let mut items: Vec<String> = Vec::new();
         let mut goes_on = false;

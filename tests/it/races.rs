@@ -28,8 +28,8 @@ enum Message {
     Written { writes: Vec<(Value, Value)> },
 }
 
-/// Whether all writes of a transaction are sent in one message. If each is sent alone, a client may read a value that the transaction has
-/// overwritten (Adya's G1b).
+/// Whether all writes of a transaction are sent in one message.
+/// If each is sent alone, a client may read a value that the transaction has overwritten (Adya's G1b).
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct Config {
@@ -98,7 +98,8 @@ fn reads_can_see_half_a_transaction_if_writes_are_sent_one_by_one() {
             assert_eq!(kind, Some("G1b"), "{nodes} nodes, seed {seed}: {:?}", halves.rows);
             assert_eq!(whole.verdict, Verdict::Pass, "{nodes} nodes, seed {seed}: {:?}", whole.problems);
         }
-        // In the ideal profile all messages of a handler arrive at the same time, if their latency is the same.
+        // In the ideal profile all messages of a handler arrive at the same time, if their latency is the
+        // same.
         assert_eq!(run(0, nodes, false, "ideal").verdict, Verdict::Pass);
     }
 }

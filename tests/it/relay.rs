@@ -7,7 +7,8 @@ use rumormill::workload::{Metric, Verdict};
 
 use crate::support::{few_or_many, run_text};
 
-/// Returns the mean number of messages per operation, and the greatest median and maximum of stable latency in ms.
+/// Returns the mean number of messages per operation, and the greatest median and maximum of stable latency
+/// in ms.
 fn figures(profile: &str, period: u64, faults: &str) -> (f64, u64, u64) {
     let (mut messages, mut median, mut most) = (0.0, 0, 0);
     let seeds = few_or_many(8, 100);

@@ -1,7 +1,7 @@
 //! Files of released versions can still be opened, and give the same results.
 //!
-//! `tests/released/RELEASE/opened.tsv` lists commands with the exit codes and digests of that release. It is never updated:
-//! `tests/released/README.md` says how to add a release, and what to do if a line fails.
+//! `tests/released/RELEASE/opened.tsv` lists commands with the exit codes and digests of that release.
+//! It is never updated: `tests/released/README.md` says how to add a release, and what to do if a line fails.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -1,9 +1,12 @@
-//! Scripts that were written for a release keep working: their command lines and the output that they read may only be extended.
+//! Scripts that were written for a release keep working: their command lines and the output that they read
+//! may only be extended.
 //!
-//! `tests/released/NAME/surface.txt` lists the options, accepted words, exit codes, JSON keys and CSV columns of a release. The test
-//! fails if today's program lacks an entry. It never changes such a list, not even with `UPDATE_EXPECT=1`.
+//! `tests/released/NAME/surface.txt` lists the options, accepted words, exit codes, JSON keys and CSV columns
+//! of a release. The test fails if today's program lacks an entry. It never changes such a list, not even
+//! with `UPDATE_EXPECT=1`.
 //!
-//! `tests/released/add.sh` registers a release. It sets `RELEASE` to the folder in which this test writes the list, once.
+//! `tests/released/add.sh` registers a release.
+//! It sets `RELEASE` to the folder in which this test writes the list, once.
 
 use std::collections::BTreeSet;
 use std::fs::OpenOptions;

@@ -1,4 +1,5 @@
-//! The workload `convergence`, with a replicated set that is right or wrong, and the messages of Rust tests that fail.
+//! The workload `convergence`, with a replicated set that is right or wrong, and the messages of Rust tests
+//! that fail.
 
 use std::collections::BTreeSet;
 
@@ -38,7 +39,8 @@ const KEEPS_REMOVALS_TO_ITSELF: u8 = 1;
 const SENDS_ONCE: u8 = 2;
 const PANICS: u8 = 3;
 
-/// A mistake in answering clients. It is a setting, because the simulator is compiled again for each value of `BUG`.
+/// A mistake in answering clients.
+/// It is a setting, because the simulator is compiled again for each value of `BUG`.
 #[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
 enum Flaw {
     NeverAnswersReads,

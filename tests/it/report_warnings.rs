@@ -1,4 +1,5 @@
-//! Reports must not hide problems: slow values behind a median, storms without effect, clients without answers.
+//! Reports must not hide problems: slow values behind a median, storms without effect, clients without
+//! answers.
 
 use crate::program::{CommandOutput, Workspace};
 use crate::support::run_for;

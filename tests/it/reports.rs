@@ -11,8 +11,8 @@ use rumormill::workload::Metric;
 use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root, run_for};
 
-/// Creates a node in Python with the library in contrib/nodes, from a statement per type of message. A statement can use `node`, `values`
-/// (a list), `body` and `src`.
+/// Creates a node in Python with the library in contrib/nodes, from a statement per type of message.
+/// A statement can use `node`, `values` (a list), `body` and `src`.
 fn python_node(handlers: &[(&str, &str)]) -> Workspace {
     let workspace = Workspace::new();
     workspace

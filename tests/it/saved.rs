@@ -1,5 +1,5 @@
-//! Files can be saved by editors, shells, spreadsheets and git without a change of the result. Otherwise the error names the cause and its
-//! line.
+//! Files can be saved by editors, shells, spreadsheets and git without a change of the result.
+//! Otherwise the error names the cause and its line.
 
 use crate::program::{CommandOutput, Workspace};
 

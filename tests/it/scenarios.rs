@@ -1,5 +1,5 @@
-//! Each file in `scenarios/` has the expected verdict, bounds and digest, and a storm that had an effect. The files in `scenarios/regress/`
-//! are former failures. Each describes the fixed bug.
+//! Each file in `scenarios/` has the expected verdict, bounds and digest, and a storm that had an effect.
+//! The files in `scenarios/regress/` are former failures. Each describes the fixed bug.
 //!
 //! UPDATE_EXPECT=1 updates the digests.
 

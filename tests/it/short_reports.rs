@@ -1,4 +1,5 @@
-//! The short reports of `run`, `test` and `shrink`: what they say, what they leave out, and how long they get.
+//! The short reports of `run`, `test` and `shrink`: what they say, what they leave out, and how long they
+//! get.
 
 use expect_test::expect;
 
@@ -8,8 +9,8 @@ use crate::support::{few_or_many, root};
 /// Options of `test` under which gossip loses values in some seeds.
 const LOSSY: &str = "test -w broadcast -p gossip:anti_entropy=null --loss 0.1 --time-limit 2";
 
-/// A node for `echo` that logs each request. With the argument `wrong` it answers wrongly, and with `crash` it raises an exception.
-/// With `survives` it logs a traceback and then answers wrongly.
+/// A node for `echo` that logs each request. With the argument `wrong` it answers wrongly, and with `crash`
+/// it raises an exception. With `survives` it logs a traceback and then answers wrongly.
 const NODE: &str = r#"
 import json, sys
 for line in sys.stdin:

@@ -1,4 +1,5 @@
-//! The shrinker stops when no smaller scenario fails for the same reason. The result does not depend on the number of threads.
+//! The shrinker stops when no smaller scenario fails for the same reason.
+//! The result does not depend on the number of threads.
 
 use rumormill::protocol::flood::Flood;
 use rumormill::protocol::gossip::Gossip;

@@ -1,8 +1,10 @@
-//! A node that is served on stdin and stdout. `process` runs the program, with the samples of the specification first; `rules` checks each
-//! rule of the protocol; `host` checks what the host does for any node; `garbage` compares a node with a model of the rules; `wired`
-//! connects two nodes; `messages` checks how messages are serialized.
+//! A node that is served on stdin and stdout. `process` runs the program, with the samples of the
+//! specification first; `rules` checks each rule of the protocol; `host` checks what the host does for any
+//! node; `garbage` compares a node with a model of the rules; `wired` connects two nodes; `messages` checks
+//! how messages are serialized.
 //!
-//! Where possible, the tests use the host without I/O, in which time is a number. Output is parsed here, with serde_json alone.
+//! Where possible, the tests use the host without I/O, in which time is a number.
+//! Output is parsed here, with serde_json alone.
 
 use rumormill::protocol::gossip::{Config, Gossip};
 use rumormill::stdio::Stdio;

@@ -33,13 +33,15 @@ pub(crate) fn run_named(scenario: &Scenario, document: &Document) -> Summary {
     run_with_stories(protocol, &scenario, None)
 }
 
-/// Returns the number of seeds, cases or trials for a test: `many` if RUMORMILL_THOROUGH=1 is set, otherwise `few`.
+/// Returns the number of seeds, cases or trials for a test: `many` if RUMORMILL_THOROUGH=1 is set, otherwise
+/// `few`.
 pub(crate) fn few_or_many(few: u64, many: u64) -> u64 {
     let thorough = std::env::var("RUMORMILL_THOROUGH").is_ok_and(|thorough| thorough == "1");
     if thorough { many } else { few }
 }
 
-/// Returns the settings with which a built-in protocol tolerates all faults of its workload. Only GossipSub needs any: it has no repairs.
+/// Returns the settings with which a built-in protocol tolerates all faults of its workload.
+/// Only GossipSub needs any: it has no repairs.
 pub(crate) fn fault_tolerant_settings(protocol: &str) -> &'static str {
     if protocol == "gossipsub" { r#"{ "anti_entropy": "1s" }"# } else { "{}" }
 }

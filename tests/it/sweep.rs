@@ -1,4 +1,5 @@
-//! The commands `sweep` and `merge`: their counts and tables, the stored runs, and the options that they refuse.
+//! The commands `sweep` and `merge`: their counts and tables, the stored runs, and the options that they
+//! refuse.
 
 use serde_json::Value as Json;
 

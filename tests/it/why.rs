@@ -1,5 +1,5 @@
-//! The command `why` finds the time of a decisive random event, and distinguishes it from effects of faults. Threads do not change its
-//! output.
+//! The command `why` finds the time of a decisive random event, and distinguishes it from effects of faults.
+//! Threads do not change its output.
 
 use expect_test::expect;
 use rumormill::protocol::flood::Flood;

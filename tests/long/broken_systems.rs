@@ -1,7 +1,9 @@
-//! A table of systems: no broken one gets a clean pass, and no correct one fails, with any workload, size and command.
+//! A table of systems: no broken one gets a clean pass, and no correct one fails, with any workload, size and
+//! command.
 //!
-//! tests/fixtures/broken_server.c has a switch for each behaviour. To add a behaviour, a load or a command, add a line to its list. To add
-//! a column, give [`Cell`] a field, and `list_cells` a line. A seeded sample runs by default, and every cell with RUMORMILL_THOROUGH=1.
+//! tests/fixtures/broken_server.c has a switch for each behaviour. To add a behaviour, a load or a command,
+//! add a line to its list. To add a column, give [`Cell`] a field, and `list_cells` a line. A seeded sample
+//! runs by default, and every cell with RUMORMILL_THOROUGH=1.
 
 use std::sync::LazyLock;
 
@@ -103,12 +105,14 @@ static PROGRAM: LazyLock<Vec<u8>> = LazyLock::new(|| {
     std::fs::read(workspace.path("system")).unwrap()
 });
 
-/// Returns a folder with a system, or `None` if this machine cannot run it. `affected` has the index of each node with the behaviour.
+/// Returns a folder with a system, or `None` if this machine cannot run it.
+/// `affected` has the index of each node with the behaviour.
 fn system(behaviour: &str, affected: &str, node_count: u32, load: &str) -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;
     }
-    // A file that this process has open for writing may be busy in a child that another test forks, so a shell copies it.
+    // A file that this process has open for writing may be busy in a child that another test forks, so a
+    // shell copies it.
     let workspace = Workspace::with("bytes", &*PROGRAM);
     workspace.shell("cp bytes system && chmod +x system");
     let (variable, client) =

@@ -1,4 +1,5 @@
-//! `--server`, `--ready`, `--setup`, `--client` and the workload `command`, with the server of tests/fixtures/set_server.py.
+//! `--server`, `--ready`, `--setup`, `--client` and the workload `command`, with the server of
+//! tests/fixtures/set_server.py.
 
 use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 

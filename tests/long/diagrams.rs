@@ -1,4 +1,5 @@
-//! Failures whose causes are known, each with the rows that its diagram must show. A change of the selection must keep them all.
+//! Failures whose causes are known, each with the rows that its diagram must show.
+//! A change of the selection must keep them all.
 //!
 //! `tests/it/diagrams/scripted.rs` has further cases, whose events are written by hand.
 
@@ -12,7 +13,8 @@ fn with_fixtures(text: &str) -> String {
     text.replace("FIXTURES", &root().join("tests/fixtures").to_string_lossy())
 }
 
-/// Checks that the diagram of a command's report has rows with the `shown` texts in this order, and none with a `hidden` one.
+/// Checks that the diagram of a command's report has rows with the `shown` texts in this order, and none with
+/// a `hidden` one.
 #[track_caller]
 fn check(workspace: &Workspace, command: &str, shown: &[&str], hidden: &[&str]) -> CommandOutput {
     let output = workspace.shell(&with_fixtures(command));

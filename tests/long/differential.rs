@@ -1,8 +1,9 @@
-//! Differential tests: a program in tests/fixtures/differential/ prints what it observes, natively and in virtual time, and the lines must
-//! be equal. docs/reference/linux.md lists what differs on purpose.
+//! Differential tests: a program in tests/fixtures/differential/ prints what it observes, natively and in
+//! virtual time, and the lines must be equal. docs/reference/linux.md lists what differs on purpose.
 //!
-//! A program includes `observe.h` or imports `observe.py`. It prints no measured time, because a native run may be slow. It has
-//! [`VIRTUAL_SECONDS`] to finish, and uses only loopback addresses and its working directory.
+//! A program includes `observe.h` or imports `observe.py`. It prints no measured time, because a native run
+//! may be slow. It has [`VIRTUAL_SECONDS`] to finish, and uses only loopback addresses and its working
+//! directory.
 
 use crate::program::{NAMESPACES, TRACING, Workspace, skip_without};
 use crate::support::root;
@@ -25,7 +26,8 @@ const WITH_AND_WITHOUT_SOCKETS: &[&str] = &["", "--sockets"];
 
 /// Asserts that a program prints the same lines natively and with each of these options.
 ///
-/// Returns, for each simulated run, the lines that begin with [`ON_PURPOSE`], without that mark. Returns no run if the test is skipped.
+/// Returns, for each simulated run, the lines that begin with [`ON_PURPOSE`], without that mark.
+/// Returns no run if the test is skipped.
 #[track_caller]
 fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
     let is_c = file.ends_with(".c");
@@ -65,8 +67,8 @@ fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
     lines_on_purpose
 }
 
-/// Asserts that a C program prints the same lines under a fault as it does after `mock`, a script that runs in
-/// private namespaces for mounts and the network.
+/// Asserts that a C program prints the same lines under a fault as it does after `mock`, a script that runs
+/// in private namespaces for mounts and the network.
 #[track_caller]
 fn assert_fault_like_linux(file: &str, fault: &str, mock: &str) {
     if skip_without(&["cc", "mount", TRACING, NAMESPACES]) {

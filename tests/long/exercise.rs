@@ -1,4 +1,5 @@
-//! `exercise`: right solutions pass, whatever their style, and each wrong one is told its mistake and no other.
+//! `exercise`: right solutions pass, whatever their style, and each wrong one is told its mistake and no
+//! other.
 
 use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 

@@ -5,7 +5,8 @@ use expect_test::expect;
 use crate::program::{TRACING, Workspace, skip_without};
 use crate::support::root;
 
-/// Runs snapshot_set.c with three additions and then a power loss. Returns the workspace, with the trace in `trace.jsonl`.
+/// Runs snapshot_set.c with three additions and then a power loss.
+/// Returns the workspace, with the trace in `trace.jsonl`.
 fn run_with_power_loss(mistake: &str) -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;

@@ -1,11 +1,12 @@
-//! How programs start in virtual time. Processes of many runs are forked from one that has already started, and each behaves like a process
-//! that was started for its run alone.
+//! How programs start in virtual time. Processes of many runs are forked from one that has already started,
+//! and each behaves like a process that was started for its run alone.
 use crate::program::{TRACING, Workspace, skip_without};
 
 const SCENARIO: &str = r#"{ "name": "small", "nodes": 2, "settle": "1s", "protocol": { "gossip": {} },
     "workload": { "broadcast": { "rate": 5.0, "time_limit": "2s" } } }"#;
 
-/// A node that sends random numbers to its peers. `$1` says what it does with the generator before it reads its first line.
+/// A node that sends random numbers to its peers.
+/// `$1` says what it does with the generator before it reads its first line.
 const PYTHON: &str = r#"
 import json, os, random, sys
 
@@ -62,7 +63,8 @@ STDIN.each_line do |line|
 end
 "#;
 
-/// Runs the program with three seeds, and then with the last one alone. Both runs of this seed must be the same, and differ from the others.
+/// Runs the program with three seeds, and then with the last one alone.
+/// Both runs of this seed must be the same, and differ from the others.
 fn assert_forks_are_like_new_processes(program: &[&'static str]) {
     let workspace = Workspace::with("small.json", SCENARIO);
     workspace.write("node.py", PYTHON);
@@ -141,7 +143,8 @@ fn a_fork_reads_and_writes_files_like_a_started_process() {
     }
 }
 
-/// A script that waits for another program before it executes the node is not mistaken for a node that polls its input.
+/// A script that waits for another program before it executes the node is not mistaken for a node that polls
+/// its input.
 #[test]
 fn a_script_may_wait_before_it_executes_the_node() {
     if skip_without(&["python3", TRACING]) {

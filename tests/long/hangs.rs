@@ -8,7 +8,8 @@ use crate::support::root;
 
 const SET_SERVER: &str = "python3 -S set_server.py server";
 
-/// Returns a workspace with the servers and a scenario in which n0 gets three additions, or `None` if the test is skipped.
+/// Returns a workspace with the servers and a scenario in which n0 gets three additions, or `None` if the
+/// test is skipped.
 fn workspace(tool: &str, nodes: u32, faults: &[Value]) -> Option<Workspace> {
     if skip_without(&["python3", tool, TRACING]) {
         return None;

@@ -1,4 +1,5 @@
-//! What a traced program sees of the date, of skewed clocks, of its environment and of the machine, and what a run leaves behind.
+//! What a traced program sees of the date, of skewed clocks, of its environment and of the machine, and what
+//! a run leaves behind.
 
 use std::path::Path;
 

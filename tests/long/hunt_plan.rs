@@ -1,4 +1,5 @@
-//! The plan of a hunt: faults at every step, the limit on restarts, loads that end during a fault, and `--for`.
+//! The plan of a hunt: faults at every step, the limit on restarts, loads that end during a fault, and
+//! `--for`.
 
 use serde_json::{Value, json};
 
@@ -107,7 +108,8 @@ fn a_failure_at_a_step_is_saved_as_plain_faults_and_requests() {
 
 #[test]
 fn a_saved_run_of_steps_or_failovers_has_the_same_history() {
-    // The history has all times. The check fails with its checksum, except in the short run of the calibration.
+    // The history has all times.
+    // The check fails with its checksum, except in the short run of the calibration.
     let check = "checks.sum = 'test $(wc -l <$RUMORMILL_HISTORY) -lt 42 || { cksum; exit 1; }'";
     for (name, strategy, seed) in
         [("service", "steps", 0), ("service", "restarts", 5), ("raft", "failovers", 1)]

@@ -1,11 +1,14 @@
-//! The machine of a node: what it cannot change, what it does not learn from the real one, and what a power loss resets.
+//! The machine of a node: what it cannot change, what it does not learn from the real one, and what a power
+//! loss resets.
 //!
-//! Tests that try a change run in private namespaces, on mocks, so not even a defect lets them change the real machine.
+//! Tests that try a change run in private namespaces, on mocks, so not even a defect lets them change the
+//! real machine.
 
 use crate::program::{CommandOutput, NAMESPACES, OTHER_USERS, TRACING, Workspace, assert_says, skip_without};
 use crate::program_disks::{self, fault, run_script, script_command};
 
-/// Returns a folder with a system whose two nodes run a script, and are ready when that has succeeded. `./calls` is machine_calls.c.
+/// Returns a folder with a system whose two nodes run a script, and are ready when that has succeeded.
+/// `./calls` is machine_calls.c.
 fn system(keys: &str, script: &str) -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;

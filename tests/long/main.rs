@@ -1,6 +1,8 @@
-//! The long suites: traced programs, whole systems, and processes in real time. Run them with `cargo test --test long`.
+//! The long suites: traced programs, whole systems, and processes in real time.
+//! Run them with `cargo test --test long`.
 //!
-//! The gate always runs them, and plain `cargo test` does not. Each of their features also has a quick test in `tests/it/`.
+//! The gate always runs them, and plain `cargo test` does not.
+//! Each of their features also has a quick test in `tests/it/`.
 #![cfg(unix)]
 #![allow(
     clippy::unwrap_used,

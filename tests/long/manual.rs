@@ -1,4 +1,5 @@
-//! Runs the commands on every page of the manual. With PAGE=WORD, it runs only the pages whose path has that word.
+//! Runs the commands on every page of the manual.
+//! With PAGE=WORD, it runs only the pages whose path has that word.
 
 #[path = "../it/manual/blocks.rs"]
 mod blocks;
@@ -89,7 +90,8 @@ fn the_rust_tutorial_works() {
     if !is_selected(RUST_TUTORIAL) || skip_without(&["bash", "cargo", "cc"]) {
         return;
     }
-    // The gate builds its new crates in the same folder and with the same profile, so they share the simulator.
+    // The gate builds its new crates in the same folder and with the same profile, so they share the
+    // simulator.
     let target = root().join("target/new-crates/target");
     let session = Session::new(&format!("export CARGO_TARGET_DIR='{}'{CARGO}", target.display()));
     session.run_page(RUST_TUTORIAL);

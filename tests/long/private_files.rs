@@ -1,4 +1,5 @@
-//! What a node with a disk or with simulated sockets can reach of the machine. Each test aims only at files and sockets that it creates.
+//! What a node with a disk or with simulated sockets can reach of the machine.
+//! Each test aims only at files and sockets that it creates.
 
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram, UnixListener};
@@ -142,7 +143,8 @@ fn a_change_outside_the_disk_is_named_also_without_a_sync() {
     }
 }
 
-/// Tests a system file with two nodes and a client, which run these scripts. Only the folder `shared` is real.
+/// Tests a system file with two nodes and a client, which run these scripts.
+/// Only the folder `shared` is real.
 #[track_caller]
 fn test_system(workspace: &Workspace, node: &str, client: &str) -> CommandOutput {
     workspace.write("node.sh", format!("{node}\nexec sleep 1000"));

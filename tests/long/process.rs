@@ -129,7 +129,8 @@ fn each_mistake_is_reported_with_node_line_and_advice() {
     check("floods", "floods: printed more than 20000 lines in one second", run_flooding());
 }
 
-/// Runs a node that floods the runner, once for all tests. A busy machine may take seconds to handle it, so two at once would be too much.
+/// Runs a node that floods the runner, once for all tests.
+/// A busy machine may take seconds to handle it, so two at once would be too much.
 fn run_flooding() -> &'static CommandOutput {
     static OUTPUT: OnceLock<CommandOutput> = OnceLock::new();
     let test = ["--time-limit", "5", "--settle", "0", "--timeout", "0.5", "--latency", "100"];
@@ -248,7 +249,8 @@ fn stderr_of_nodes_is_saved_to_the_given_folder() {
     assert!(shown.stderr.contains("n0: this node has had enough"), "{shown:?}");
 }
 
-/// Runs need few open files per node. They wait for each other, and a run that needs more than the limit says what to do.
+/// Runs need few open files per node.
+/// They wait for each other, and a run that needs more than the limit says what to do.
 #[test]
 #[cfg(target_os = "linux")]
 fn runs_in_virtual_time_respect_the_limit_of_open_files() {
@@ -494,7 +496,8 @@ fn both_profiles_apply_latency_and_partitions() {
         let trace = workspace.read("trace.jsonl");
         let lines = trace.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
         let under_way = lines
-            // Messages that a node sends before the start of the clock are sent at 0, so their latency seems shorter.
+            // Messages that a node sends before the start of the clock are sent at 0, so their latency seems
+            // shorter.
             .filter(|line| line["kind"] == "deliver" && line["sent_ns"] != 0)
             .map(|line| line["at_ns"].as_u64().unwrap() - line["sent_ns"].as_u64().unwrap());
         assert!(under_way.min().is_some_and(|least| least >= 100_000_000), "{profile}: {trace:.2000}");
@@ -588,7 +591,8 @@ fn child_processes_end_with_their_node() {
 const INIT_OK: &str =
     r#"read init; echo '{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}'"#;
 
-/// Starts a runner whose node starts `sleep` in the background and in a new session, and does not read any further messages.
+/// Starts a runner whose node starts `sleep` in the background and in a new session, and does not read any
+/// further messages.
 #[cfg(target_os = "linux")]
 fn start_sleeping_node(word: &str, more: &[&str]) -> std::process::Child {
     let script = format!("{INIT_OK}; sleep {word} & setsid sleep {word} & exec sleep {word}");

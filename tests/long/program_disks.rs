@@ -1,4 +1,5 @@
-//! The simulated disks of traced programs (`--disk`): what survives each fault, what a node sees, and what a run leaves behind.
+//! The simulated disks of traced programs (`--disk`): what survives each fault, what a node sees, and what a
+//! run leaves behind.
 
 use std::process::Stdio;
 
@@ -70,7 +71,8 @@ fn a_power_loss_leaves_only_states_that_the_model_allows() {
     }
 }
 
-/// Runs a command with ext4.py, which looks for states among those of a model. Returns `None` if the test is skipped.
+/// Runs a command with ext4.py, which looks for states among those of a model.
+/// Returns `None` if the test is skipped.
 fn look_for_states(command: &str) -> Option<CommandOutput> {
     Some(workspace().filter(|_| !skip_without(&["cc"]))?.shell(command))
 }

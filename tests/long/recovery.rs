@@ -1,4 +1,5 @@
-//! After the faults, servers and programs must still have their data, and serve again. tests/it/liars/recovery.rs has the same for Rust nodes.
+//! After the faults, servers and programs must still have their data, and serve again.
+//! tests/it/liars/recovery.rs has the same for Rust nodes.
 
 use serde_json::Value as Json;
 
@@ -132,7 +133,8 @@ fn a_failed_check_changes_no_figure_and_is_drawn_and_shrunk() {
     assert_says(&shrunk, 1, &["to 1 request", "read key 0", "error 20"]);
 }
 
-/// A lin-kv node that forwards requests to the service, and ignores them after a restart if it has the argument `dead`.
+/// A lin-kv node that forwards requests to the service, and ignores them after a restart if it has the
+/// argument `dead`.
 const PROXY: &str = r#"
 import json, os, sys
 waiting = {}

@@ -1,11 +1,13 @@
-//! Finds the seed to which a hunt gives a certain kind of run, so that no test relies on the order of the plan.
+//! Finds the seed to which a hunt gives a certain kind of run, so that no test relies on the order of the
+//! plan.
 
 use crate::program::CommandOutput;
 
 /// The number of seeds among which every strategy must have had a run.
 const EARLY_SEEDS: u64 = 40;
 
-/// Returns an early seed whose hunt says all these parts, and its output. The parts must name the kind of run.
+/// Returns an early seed whose hunt says all these parts, and its output.
+/// The parts must name the kind of run.
 ///
 /// `likely_seed` is tried first, which only saves time.
 #[track_caller]

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use crate::program::{TRACING, Workspace, skip_without};
 use crate::support::{few_or_many, root};
 
-/// Runs a server of tests/fixtures/servers.py several times, asserts that the runs pass with one digest, and returns what the nodes log.
+/// Runs a server of tests/fixtures/servers.py several times, asserts that the runs pass with one digest, and
+/// returns what the nodes log.
 #[track_caller]
 fn run_repeatedly(server: &str) -> String {
     let (mut digests, mut log) = (BTreeSet::new(), String::new());

@@ -1,6 +1,8 @@
-//! A machine that cannot carry out a run, for lack of memory, space or a right, ends the command with an error and blames no node.
+//! A machine that cannot carry out a run, for lack of memory, space or a right, ends the command with an
+//! error and blames no node.
 //!
-//! Memory is only said to be short: the tests replace the files that report it, in a mount namespace of their own.
+//! Memory is only said to be short: the tests replace the files that report it, in a mount namespace of their
+//! own.
 
 use crate::program::{CommandOutput, OTHER_USERS, TRACING, WITHOUT_PROC, Workspace, skip_without};
 
@@ -57,7 +59,8 @@ fn runs_that_fill_the_folder_of_the_disks_together_are_repeated_alone() {
     assert_is_error(&workspace, &test("--node-count 2 --seeds 0..6 --shrink"), "running out of space");
 }
 
-/// Tests a node that runs this script at its first request. `file` stands for the file of /proc with that name, and the node can change it.
+/// Tests a node that runs this script at its first request.
+/// `file` stands for the file of /proc with that name, and the node can change it.
 fn test_node(workspace: &Workspace, file: &str, script: &str) -> CommandOutput {
     let answer = r#"sed 's/.*"src": *\("[^"]*"\).*/{"src":"n0","dest":\1,"body":{"type":"init_ok","in_reply_to":1}}/;q'"#;
     workspace.write("node.sh", format!("{answer}; read -r _; {script}"));

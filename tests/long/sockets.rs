@@ -1,4 +1,5 @@
-//! Programs whose UDP and TCP sockets are simulated. `tests/fixtures/unchanged/try.sh` tests other runtimes than Python.
+//! Programs whose UDP and TCP sockets are simulated.
+//! `tests/fixtures/unchanged/try.sh` tests other runtimes than Python.
 
 use crate::program::{CommandOutput, TRACING, WITHOUT_NETWORK, Workspace, skip_without};
 
@@ -90,7 +91,8 @@ fn a_restarted_node_resets_its_old_connections() {
     assert_case_prints("restart", crash, &["n0: ECONNRESET"]);
 }
 
-/// Runs a case of tests/fixtures/dead_peers.py under these faults. Returns the sorted lines of all logs of n0, and the output.
+/// Runs a case of tests/fixtures/dead_peers.py under these faults.
+/// Returns the sorted lines of all logs of n0, and the output.
 fn watch_peer(case: &str, seconds: u32, faults: &str) -> Option<(Vec<String>, CommandOutput)> {
     if skip_without(&["python3", TRACING]) {
         return None;

@@ -1,9 +1,11 @@
-//! Programs in virtual time. Failures of suitable programs can be repeated and shrunk. Others are reported with the reason.
+//! Programs in virtual time. Failures of suitable programs can be repeated and shrunk.
+//! Others are reported with the reason.
 
 use crate::program::{CommandOutput, TRACING, WITHOUT_PROC, Workspace, skip_without};
 
-/// An echo node in shell that reports when it is idle. `$1` is its mistake, which it makes with the request number 3. Some of the
-/// unexpected output arrives while the node has new input, so it prints that output after each line.
+/// An echo node in shell that reports when it is idle. `$1` is its mistake, which it makes with the request
+/// number 3. Some of the unexpected output arrives while the node has new input, so it prints that output
+/// after each line.
 const ECHO: &str = r#"
     say() { printf '{"src": "%s", "dest": "%s", "body": {%s}}\n' "$me" "$1" "$2"; }
     while read -r line; do
@@ -64,7 +66,8 @@ fn a_failure_is_saved_shrunk_and_repeated_with_the_program() {
     assert!(again.contains("out of ideas") && again.contains(" --bin sh --virtual -- -c "), "{again:?}");
 }
 
-/// An echo node whose 100th answer is wrong. Before each answer n0 sends `$1` spaces to n1, and in each run it adds a line to a file.
+/// An echo node whose 100th answer is wrong.
+/// Before each answer n0 sends `$1` spaces to n1, and in each run it adds a line to a file.
 const WORDY: &str = r#"
     say() { printf '{"src": "%s", "dest": "%s", "body": {%s}}\n' "$me" "$1" "$2"; }
     padding=$(printf "%$1s")
@@ -167,8 +170,8 @@ fn a_program_without_support_for_virtual_time_is_traced() {
     assert_eq!(report(&runs[0])["digest"], report(&runs[1])["digest"]);
 }
 
-/// Runs a node in bash without support for virtual time that answers each request with these fields. Returns `None` where ptrace is
-/// forbidden.
+/// Runs a node in bash without support for virtual time that answers each request with these fields.
+/// Returns `None` where ptrace is forbidden.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn run_replying_with(workload: &str, fields: &str) -> Option<CommandOutput> {
     let node = format!(
@@ -219,8 +222,8 @@ fn child_processes_may_outlive_a_request() {
     assert_eq!(output.code, 0, "{output:?}");
 }
 
-/// A correct node in Python that refuses all fields that Maelstrom does not send. It answers `init` and `topology` only after a service or
-/// a peer has answered.
+/// A correct node in Python that refuses all fields that Maelstrom does not send.
+/// It answers `init` and `topology` only after a service or a peer has answered.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 const STRICT: &str = r#"
 import json, sys
@@ -370,7 +373,8 @@ fn unusual_messages_of_nodes_are_reported() {
     }
 }
 
-/// Runs wait for each other if the limit of open files is low. A run that needs more than the limit says what to do.
+/// Runs wait for each other if the limit of open files is low.
+/// A run that needs more than the limit says what to do.
 #[test]
 #[cfg(target_os = "linux")]
 fn runs_wait_until_enough_files_can_be_opened() {
@@ -448,8 +452,8 @@ fn long_lines_are_read_completely() {
     assert_eq!(runs[0].digest(), runs[1].digest());
 }
 
-/// A node in Python without support for virtual time, which sends each value once. Its other output differs between runs if a forked
-/// process does not behave like a new one. `$1` is what it prints about itself.
+/// A node in Python without support for virtual time, which sends each value once. Its other output differs
+/// between runs if a forked process does not behave like a new one. `$1` is what it prints about itself.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 const DESCRIBES_ITSELF: &str = r#"
 import json, os, random, select, sys, threading, time
@@ -519,7 +523,8 @@ fn a_forked_process_behaves_like_a_new_one() {
     assert!(output.contains("repeatable      no") && output.contains("a process ID"), "{output:?}");
 }
 
-/// The process that is forked first stops before it opens this file. A process that has continued replaces it.
+/// The process that is forked first stops before it opens this file.
+/// A process that has continued replaces it.
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn forked_processes_survive_the_replacement_of_their_parent() {

@@ -1,4 +1,5 @@
-//! The number of ptrace stops, which determines the speed of traced programs. The counts vary a little with the load of the machine.
+//! The number of ptrace stops, which determines the speed of traced programs.
+//! The counts vary a little with the load of the machine.
 
 use crate::program::{TRACING, Workspace, skip_without};
 use crate::support::root;

@@ -1,4 +1,5 @@
-//! `rumormill.toml`. Most systems here are shell commands, which start quickly. Those that need a network use tests/fixtures/set_server.py.
+//! `rumormill.toml`. Most systems here are shell commands, which start quickly.
+//! Those that need a network use tests/fixtures/set_server.py.
 
 use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 

@@ -1,5 +1,5 @@
-//! Scenarios of external programs: each form of a command runs the program that it is given, saved failures ask for it, and smaller scenarios can
-//! be passed by a correct program.
+//! Scenarios of external programs: each form of a command runs the program that it is given, saved failures
+//! ask for it, and smaller scenarios can be passed by a correct program.
 
 use serde_json::{Value, json};
 

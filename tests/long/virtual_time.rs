@@ -5,7 +5,8 @@ use crate::program_disks::{run_script, script_command, workspace};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
 
-/// Tests a Python program of tests/fixtures under `broadcast`, with two nodes, and with these further options.
+/// Tests a Python program of tests/fixtures under `broadcast`, with two nodes, and with these further
+/// options.
 fn broadcast(options: &str, program: &str) -> CommandOutput {
     Workspace::new().shell(&format!(
         "exec \"$RUMORMILL\" test --verbose -w broadcast --node-count 2 --topology total --latency 5 --rate 5 --time-limit 1 --virtual \

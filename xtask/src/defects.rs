@@ -1,6 +1,8 @@
-//! The blind benchmark of published failures of real servers: installs the servers, measures each cell, and writes its page.
+//! The blind benchmark of published failures of real servers: installs the servers, measures each cell, and
+//! writes its page.
 //!
-//! A cell takes minutes, so its result is kept in `target/servers/results`, and only the missing ones are measured.
+//! A cell takes minutes, so its result is kept in `target/servers/results`, and only the missing ones are
+//! measured.
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
@@ -31,12 +33,13 @@ const PAGE: &str = "docs/measurements/defects.md";
 pub enum Column {
     /// `hunt`, on the version or setting that fails, until it saves a run that the control passes.
     Hunt,
-    /// `hunt`, on the fixed version or the safe setting. It is measured only on request, and its result is only printed.
+    /// `hunt`, on the fixed version or the safe setting.
+    /// It is measured only on request, and its result is only printed.
     Control,
 }
 
-/// Measures the missing cells of these rows and columns; an empty list means all that the page shows. Then writes
-/// each section of the page that lacks no cell.
+/// Measures the missing cells of these rows and columns; an empty list means all that the page shows.
+/// Then writes each section of the page that lacks no cell.
 ///
 /// # Errors
 /// If a server cannot be installed, or a command ends without a report.

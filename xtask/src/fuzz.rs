@@ -1,4 +1,5 @@
-//! Feeds generated input to the program, and stops at the first panic or wrong output. Each case comes from its own seed.
+//! Feeds generated input to the program, and stops at the first panic or wrong output.
+//! Each case comes from its own seed.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};

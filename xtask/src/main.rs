@@ -22,9 +22,11 @@ enum Task {
         #[arg(long, conflicts_with = "check")]
         tiny: bool,
     },
-    /// Install real servers, search for their published failures, and write docs/measurements/defects.md (needs Debian 12).
+    /// Install real servers, search for their published failures, and write docs/measurements/defects.md
+    /// (needs Debian 12).
     Defects {
-        /// Measure only these rows. Results in target/servers/results are kept; remove one to measure it again.
+        /// Measure only these rows.
+        /// Results in target/servers/results are kept; remove one to measure it again.
         rows: Vec<usize>,
         /// Measure only these columns.
         #[arg(long, value_delimiter = ',')]
@@ -33,7 +35,8 @@ enum Task {
         #[arg(long)]
         program: Option<PathBuf>,
     },
-    /// Measure the CPU time until a hunt finds each planted bug, and print the table of docs/measurements/search.md (needs cc).
+    /// Measure the CPU time until a hunt finds each planted bug, and print the table of
+    /// docs/measurements/search.md (needs cc).
     Search {
         /// The builds of rumormill to measure in turns. The last also hunts the correct programs.
         #[arg(required = true)]
@@ -57,7 +60,8 @@ enum Task {
 }
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
-    // A program in virtual time is started by a copy of the executable that simulates it, with this hidden command.
+    // A program in virtual time is started by a copy of the executable that simulates it, with this hidden
+    // command.
     if std::env::args_os().nth(1).is_some_and(|command| command == "guard") {
         return Ok(rumormill::cli::main(rumormill::protocol::all()));
     }

@@ -1,4 +1,5 @@
-//! The generators of the pages with measurements. Except for `fidelity-real`, each gives the same text on every machine.
+//! The generators of the pages with measurements.
+//! Except for `fidelity-real`, each gives the same text on every machine.
 
 mod demers;
 mod explore;

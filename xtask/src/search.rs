@@ -1,4 +1,5 @@
-//! The small benchmark of the search: the CPU time until a hunt finds each bug that is planted in `tests/fixtures/planted`.
+//! The small benchmark of the search: the CPU time until a hunt finds each bug that is planted in
+//! `tests/fixtures/planted`.
 //!
 //! The builds take turns for each seed, so that the load of the machine affects them alike.
 
@@ -12,7 +13,8 @@ use crate::defects::process_tree::run_with_cpu_limit;
 use crate::defects::{Result, succeed};
 use crate::root;
 
-/// The seeds at which hunts begin. The last is in the middle of the plan's cycle, so it lacks the short runs at the start.
+/// The seeds at which hunts begin.
+/// The last is in the middle of the plan's cycle, so it lacks the short runs at the start.
 const FIRST_SEEDS: [u64; 3] = [0, 1_000, 2_037];
 
 /// The value of `$BUG` with which a program is correct.

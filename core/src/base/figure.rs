@@ -44,7 +44,8 @@ pub enum Unit {
     Share,
     /// A duration.
     Span,
-    /// The fraction of durations in [`Times`] that are not longer than a limit. The figure's name ends with the limit: `..._within_400ms`.
+    /// The fraction of durations in [`Times`] that are not longer than a limit.
+    /// The figure's name ends with the limit: `..._within_400ms`.
     Within,
 }
 
@@ -80,7 +81,8 @@ impl Figure {
 
     /// Returns a figure whose value is the fraction of durations that do not exceed a limit.
     ///
-    /// `name` is only a prefix. The user appends the limit when selecting the figure, as in `..._within_400ms`.
+    /// `name` is only a prefix.
+    /// The user appends the limit when selecting the figure, as in `..._within_400ms`.
     pub const fn within(name: &'static str, description: &'static str) -> Figure {
         Figure::new(name, Unit::Within, description)
     }
@@ -91,7 +93,8 @@ impl Figure {
         Figure { place: Prominence::Headline, ..self }
     }
 
-    /// Returns the figure with this name. For example, `time_to_all_within_2s` finds the [`Unit::Within`] figure `time_to_all_within_`.
+    /// Returns the figure with this name.
+    /// For example, `time_to_all_within_2s` finds the [`Unit::Within`] figure `time_to_all_within_`.
     pub fn find<'a>(figures: impl IntoIterator<Item = &'a Figure>, name: &str) -> Option<&'a Figure> {
         figures.into_iter().find(|figure| match figure.unit {
             Unit::Within => parse_limit(figure.name, name).is_some(),
@@ -193,7 +196,8 @@ impl fmt::Display for Metric {
 /// The word for a duration that had not ended when the run ended.
 pub const NEVER: &str = "never";
 
-/// A distribution of durations, such as the time that each value took to reach all nodes. Some items may never have finished.
+/// A distribution of durations, such as the time that each value took to reach all nodes.
+/// Some items may never have finished.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Times {
     /// Prefix of the figures' names: `time_to_all` in `time_to_all_p99`.
@@ -230,7 +234,8 @@ impl Times {
         self.finished.len() + self.unfinished
     }
 
-    /// Returns a quantile: the shortest duration within which at least `thousandths` / 1000 of the items ended.
+    /// Returns a quantile: the shortest duration within which at least `thousandths` / 1000 of the items
+    /// ended.
     pub fn quantile(&self, thousandths: usize) -> Metric {
         let index = (self.count() * thousandths).div_ceil(1_000).max(1) - 1;
         match self.finished.get(index) {

@@ -14,7 +14,8 @@ const MAX_VALUE_CHARS: usize = 72;
 const CONTEXT_CHARS: usize = 12;
 /// Maximum number of elements of a list that are named.
 const MAX_ELEMENTS: usize = 8;
-/// Two lists of one length with at most this many plain values are shown whole, since they are usually tuples such as a ballot.
+/// Two lists of one length with at most this many plain values are shown whole, since they are usually tuples
+/// such as a ballot.
 const MAX_TUPLE_LENGTH: usize = 3;
 
 /// How much of the differences is put into words.
@@ -119,7 +120,8 @@ fn are_tuples(first: &[Json], second: &[Json]) -> bool {
     first.len() == second.len() && first.len() <= MAX_TUPLE_LENGTH && first.iter().chain(second).all(is_plain)
 }
 
-/// Compares lists index by index if no element has moved. Otherwise compares them as sets, because one insertion changes all later indices.
+/// Compares lists index by index if no element has moved.
+/// Otherwise compares them as sets, because one insertion changes all later indices.
 fn compare_lists<'a>(first: &'a [Json], second: &'a [Json], path: String, found: &mut Vec<Difference<'a>>) {
     let start = first.iter().zip(second).take_while(|(a, b)| a == b).count();
     let only_first = subtract(&first[start..], &second[start..]);
@@ -154,7 +156,8 @@ fn subtract<'a>(list: &'a [Json], other: &[Json]) -> Vec<&'a Json> {
 }
 
 impl Difference<'_> {
-    /// Returns the number of values that differ. Another order counts as none, because correct replicas of a set often differ in that.
+    /// Returns the number of values that differ.
+    /// Another order counts as none, because correct replicas of a set often differ in that.
     pub(crate) fn size(&self) -> usize {
         match &self.kind {
             Kind::Values(..) => 1,

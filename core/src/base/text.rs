@@ -19,7 +19,8 @@ pub mod file_names {
 pub use rumormill_node::base::text::{format_count, format_thousands, printable, truncate_chars};
 pub(crate) use rumormill_node::base::text::{log_line, split_number_and_unit};
 
-/// Replaces bidirectional and zero-width characters with JSON-compatible `\u` escapes. Keeps line breaks and ANSI colours.
+/// Replaces bidirectional and zero-width characters with JSON-compatible `\u` escapes.
+/// Keeps line breaks and ANSI colours.
 pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     if !text.contains(is_deceptive) {
         return Cow::Borrowed(text);
@@ -28,7 +29,8 @@ pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.chars().map(escape).collect())
 }
 
-/// Quotes a field of a CSV file (RFC 4180). Prefixes an apostrophe if a spreadsheet would evaluate the field as a formula.
+/// Quotes a field of a CSV file (RFC 4180).
+/// Prefixes an apostrophe if a spreadsheet would evaluate the field as a formula.
 pub fn csv_field(field: &str) -> String {
     let is_formula = field.starts_with(['=', '+', '-', '@', '\t', '\r']) && field.parse::<f64>().is_err();
     match is_formula || field.contains(['"', ',', '\n', '\r']) {
@@ -50,8 +52,9 @@ pub use truncate_chars as cut_short;
 /// Assumed width of a terminal, in columns.
 pub const WIDTH: usize = 80;
 
-/// Wraps a text to the width of a terminal. All lines but the first are indented by `indent` spaces. A line ends after a comma,
-/// colon or semicolon if there is one in its last third, and otherwise after the last word that fits.
+/// Wraps a text to the width of a terminal. All lines but the first are indented by `indent` spaces. A line
+/// ends after a comma, colon or semicolon if there is one in its last third, and otherwise after the last
+/// word that fits.
 pub fn wrapped(text: &str, indent: usize) -> String {
     let options = Options::new(WIDTH).break_words(false).word_splitter(WordSplitter::NoHyphenation);
     // The defaults depend on which features of `textwrap` other crates enable.
@@ -86,18 +89,21 @@ pub use format_count as counted;
 #[doc(hidden)]
 pub use format_thousands as grouped;
 
-/// Quotes text as one word of a shell command, if necessary. The word has only [`printable`] characters, so it can be copied from a report.
+/// Quotes text as one word of a shell command, if necessary.
+/// The word has only [`printable`] characters, so it can be copied from a report.
 pub fn shell_word(text: &str) -> String {
     // The logs of a CI system escape `##[`, which would change the word.
     if printable(text) == text && !text.contains("##[") {
         return script_word(text);
     }
-    // A shell removes the line breaks at the end of a command's output. So these come from IFS, which is a space, a tab and a line break.
+    // A shell removes the line breaks at the end of a command's output.
+    // So these come from IFS, which is a space, a tab and a line break.
     let start = text.trim_end_matches('\n');
     printf_word(start) + &r#""${IFS#??}""#.repeat(text.len() - start.len())
 }
 
-/// Quotes text as one word of a script that no person reads. Control characters stay as they are, so the shell starts no process for them.
+/// Quotes text as one word of a script that no person reads.
+/// Control characters stay as they are, so the shell starts no process for them.
 pub(crate) fn script_word(text: &str) -> String {
     let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
     if !text.is_empty() && text.chars().all(is_safe) {
@@ -118,7 +124,8 @@ fn printf_word(text: &str) -> String {
         (None, '\\') => r"\\".to_owned(),
         (None, '\n') => r"\n".to_owned(),
         (None, '\t') => r"\t".to_owned(),
-        // `printf` would take a leading dash for an option, and an interactive bash may expand `!` between double quotes.
+        // `printf` would take a leading dash for an option, and an interactive bash may expand `!` between
+        // double quotes.
         (None, '-') if offset == 0 => octal(b'-'),
         (None, '[') if text[..offset].ends_with("##") => octal(b'['),
         (None, c) if matches!(c, '\'' | '!') || c.is_control() || is_deceptive(c) => {
@@ -129,7 +136,8 @@ fn printf_word(text: &str) -> String {
     format!("\"$(printf '{}')\"", text.char_indices().map(escape).collect::<String>())
 }
 
-/// Formats a standard error, such as " +- 1.00e-3". An error of zero would suggest an exact result, so it becomes a note instead.
+/// Formats a standard error, such as " +- 1.00e-3".
+/// An error of zero would suggest an exact result, so it becomes a note instead.
 pub fn plus_minus(error: f64) -> String {
     if error > 0.0 { format!(" +- {error:.2e}") } else { " (all trials gave equal results)".to_owned() }
 }

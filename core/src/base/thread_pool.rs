@@ -1,6 +1,8 @@
-//! A pool of scoped threads that runs tasks in parallel, and delivers their results in the order of the tasks.
+//! A pool of scoped threads that runs tasks in parallel, and delivers their results in the order of the
+//! tasks.
 //!
-//! So what is delivered does not depend on the number of threads. If no thread can be spawned, the calling thread does the work.
+//! So what is delivered does not depend on the number of threads.
+//! If no thread can be spawned, the calling thread does the work.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -11,17 +13,20 @@ use std::thread::Builder;
 
 use rumormill_node::internal::with_shown_labels;
 
-/// Maximum number of tasks that workers may run ahead of the oldest undelivered one. This bounds the reorder buffer.
+/// Maximum number of tasks that workers may run ahead of the oldest undelivered one.
+/// This bounds the reorder buffer.
 const MAX_TASKS_AHEAD: u64 = 4_096;
 
 /// Stack size of a thread that runs handlers, in bytes. It matches a typical main thread, so that a deep
 /// recursion ends alike in every command.
 pub const STACK_BYTES: usize = 8 << 20;
 
-/// Runs the tasks on one thread for each of `workers`, and passes the results in order to `deliver`, on the calling thread.
+/// Runs the tasks on one thread for each of `workers`, and passes the results in order to `deliver`, on the
+/// calling thread.
 ///
-/// A worker is the state that a thread keeps between tasks, or `()`. A single worker or task needs no thread. If `run` returns `None`, no
-/// further task starts, and only the results of earlier tasks are delivered. If `deliver` breaks, its value is returned.
+/// A worker is the state that a thread keeps between tasks, or `()`. A single worker or task needs no thread.
+/// If `run` returns `None`, no further task starts, and only the results of earlier tasks are delivered. If
+/// `deliver` breaks, its value is returned.
 ///
 /// # Panics
 /// Panics if `run` panics, or if there is no worker.
@@ -119,7 +124,8 @@ fn run_on_threads(
     })
 }
 
-/// Delivers results until the workers have ended or `deliver` breaks. Then it closes the queue and the channel, so no worker stays blocked.
+/// Delivers results until the workers have ended or `deliver` breaks.
+/// Then it closes the queue and the channel, so no worker stays blocked.
 fn deliver_in_order(
     queue: &TaskQueue<'_, '_>,
     results: Receiver<(u64, Slot)>,
@@ -155,7 +161,8 @@ struct Progress<'s, 'a> {
 }
 
 impl<'a> TaskQueue<'_, 'a> {
-    /// Returns the next task with its index. Blocks while it is [`MAX_TASKS_AHEAD`] ahead of the oldest undelivered one.
+    /// Returns the next task with its index.
+    /// Blocks while it is [`MAX_TASKS_AHEAD`] ahead of the oldest undelivered one.
     fn pop(&self) -> Option<(u64, Task<'a>)> {
         let mut progress = lock(&self.progress);
         while !progress.is_closed && progress.taken - progress.delivered >= MAX_TASKS_AHEAD {
@@ -173,7 +180,8 @@ impl<'a> TaskQueue<'_, 'a> {
     }
 }
 
-/// A guard that closes the queue, also while a thread panics. Workers still finish the tasks that they have taken.
+/// A guard that closes the queue, also while a thread panics.
+/// Workers still finish the tasks that they have taken.
 struct CloseOnDrop<'q, 's, 'a>(&'q TaskQueue<'s, 'a>);
 
 impl Drop for CloseOnDrop<'_, '_, '_> {

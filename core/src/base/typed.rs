@@ -1,11 +1,13 @@
-//! Type erasure: how code that is compiled only once calls code that is compiled for each node type or workload.
+//! Type erasure: how code that is compiled only once calls code that is compiled for each node type or
+//! workload.
 
 use std::marker::PhantomData;
 
 /// A zero-sized marker for the type `T`.
 ///
-/// A trait such as [`Protocol`](crate::run::Protocol) has no type parameters and is implemented for `Typed<T>`. The caller holds a
-/// `&'static dyn Protocol`, and the implementation uses the types of `T`. No value of `T` is needed.
+/// A trait such as [`Protocol`](crate::run::Protocol) has no type parameters and is implemented for
+/// `Typed<T>`. The caller holds a `&'static dyn Protocol`, and the implementation uses the types of `T`. No
+/// value of `T` is needed.
 pub struct Typed<T>(PhantomData<fn() -> T>);
 
 impl<T: 'static> Typed<T> {

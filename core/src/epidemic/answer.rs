@@ -7,30 +7,35 @@ use thiserror::Error;
 pub struct Answer {
     /// The probability that a given node, other than the source, is uninformed at the end.
     pub per_node_miss: f64,
-    /// The probability that at least one node is uninformed at the end. Not derived from its complement, so tiny values stay precise.
+    /// The probability that at least one node is uninformed at the end.
+    /// Not derived from its complement, so tiny values stay precise.
     pub p_not_all: f64,
     /// The mean number of informed nodes at the end, including the source.
     pub mean_informed: f64,
     /// The variance of the number of informed nodes at the end.
     pub var_informed: f64,
-    /// The mean number of pushes and pull requests that are sent, including lost ones. Monte Carlo simulation counts the same messages.
+    /// The mean number of pushes and pull requests that are sent, including lost ones.
+    /// Monte Carlo simulation counts the same messages.
     ///
     /// In pull mode every node sends requests in every round. In push-pull mode only the uninformed nodes do.
     pub expected_messages: f64,
-    /// The mean number of responses to pull requests, including lost ones. Only informed nodes respond. 0 in modes without pull.
+    /// The mean number of responses to pull requests, including lost ones. Only informed nodes respond.
+    /// 0 in modes without pull.
     pub expected_answers: f64,
     /// The state after round 0, 1, 2 and so on.
     ///
-    /// The list ends early if nothing can change any more; [`Answer::after`] then returns the last state. The list is empty for large
-    /// clusters without a round limit, for which only the final state is known.
+    /// The list ends early if nothing can change any more; [`Answer::after`] then returns the last state.
+    /// The list is empty for large clusters without a round limit, for which only the final state is known.
     pub rounds: Vec<Round>,
-    /// The number of rounds until all nodes are informed, if rounds go on without a limit. `None` if some node may never be informed,
-    /// or if the tail of the distribution is too long to compute.
+    /// The number of rounds until all nodes are informed, if rounds go on without a limit.
+    /// `None` if some node may never be informed, or if the tail of the distribution is too long to compute.
     pub rounds_to_all: Option<RoundsToAll>,
-    /// The number of rounds until all nodes are informed, among the runs in which this happens within the round limit. Comparable to the
-    /// result of a Monte Carlo simulation. `None` if such runs have a probability below 10^-12, or if only the final state is known.
+    /// The number of rounds until all nodes are informed, among the runs in which this happens within the
+    /// round limit. Comparable to the result of a Monte Carlo simulation. `None` if such runs have a
+    /// probability below 10^-12, or if only the final state is known.
     pub rounds_to_all_if_reached: Option<RoundsToAll>,
-    /// The distribution of the number of informed nodes at the end: entry i is the probability of i. `None` for approximations.
+    /// The distribution of the number of informed nodes at the end: entry i is the probability of i.
+    /// `None` for approximations.
     pub informed: Option<Vec<f64>>,
     /// The method that was used.
     pub method: Method,
@@ -74,14 +79,15 @@ pub struct RoundsToAll {
 pub enum Method {
     /// The probabilities of all possible outcomes were summed.
     Exact {
-        /// A proven bound on the absolute error of `per_node_miss` and `p_not_all`. It covers rounding errors and omitted states with a
-        /// probability below 10^-22.
+        /// A proven bound on the absolute error of `per_node_miss` and `p_not_all`.
+        /// It covers rounding errors and omitted states with a probability below 10^-22.
         error_bound: f64,
     },
-    /// The distribution of the number of informed nodes was approximated by a mixture of normal distributions.
+    /// The distribution of the number of informed nodes was approximated by a mixture of normal
+    /// distributions.
     Approximate {
-        /// An estimated bound on the absolute error of `per_node_miss` and `p_not_all`. It is a multiple of the error that was measured
-        /// against exact answers.
+        /// An estimated bound on the absolute error of `per_node_miss` and `p_not_all`.
+        /// It is a multiple of the error that was measured against exact answers.
         error_bound: f64,
     },
 }

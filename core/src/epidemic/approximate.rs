@@ -1,11 +1,13 @@
-//! Approximate answers for push in clusters that are too large for the exact answer, and a lower bound for clusters of any size.
+//! Approximate answers for push in clusters that are too large for the exact answer, and a lower bound for
+//! clusters of any size.
 //!
 //! The epidemic has three phases:
 //!
 //! 1. *Early*: few nodes are informed and random effects are large, so the distribution is computed exactly.
-//! 2. *Middle*: the distribution is a mixture of normal distributions. Each round maps a normal distribution to a new one with the exact
-//!    mean and variance.
-//! 3. *Late*: few nodes are uninformed, and their number is tracked exactly again. Each node is missed nearly independently of the others.
+//! 2. *Middle*: the distribution is a mixture of normal distributions.
+//!    Each round maps a normal distribution to a new one with the exact mean and variance.
+//! 3. *Late*: few nodes are uninformed, and their number is tracked exactly again.
+//!    Each node is missed nearly independently of the others.
 
 mod early_phase;
 mod mixture;
@@ -21,16 +23,19 @@ use super::{Answer, Method, Mode, NoAnswer, Round, Setting};
 /// Minimum number of nodes. In smaller clusters the normal distributions are not accurate.
 const MIN_APPROXIMATE_NODES: u64 = 2_000;
 
-/// Bound on the relative error of `per_node_miss` and `p_not_all`. The error measured against exact answers is over ten times smaller.
+/// Bound on the relative error of `per_node_miss` and `p_not_all`.
+/// The error measured against exact answers is over ten times smaller.
 const RELATIVE_ERROR: f64 = 1e-3;
 
 /// Computes an approximate answer for [`Mode::Push`], within [`Work::DEFAULT`].
 ///
-/// Takes some milliseconds per round, for any number of nodes. The answer does not contain the distribution of informed nodes.
+/// Takes some milliseconds per round, for any number of nodes.
+/// The answer does not contain the distribution of informed nodes.
 ///
 /// # Errors
 /// - [`NoAnswer::Endless`] if the setting has no number of rounds.
-/// - [`NoAnswer::TooLarge`] for other modes, under 2,000 nodes, a fanout of thousands with a loss near 1, or an exhausted budget.
+/// - [`NoAnswer::TooLarge`] for other modes, under 2,000 nodes, a fanout of thousands with a loss near 1, or
+///   an exhausted budget.
 pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
     answer_within(setting, Work::DEFAULT)
 }
@@ -43,7 +48,8 @@ pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAn
     answer_with_budget(setting, AnswerDetail::All, &mut budget)
 }
 
-/// Advances the approximate distribution round by round and summarizes it. Subtracts the multiply-adds from `budget`.
+/// Advances the approximate distribution round by round and summarizes it.
+/// Subtracts the multiply-adds from `budget`.
 pub(super) fn answer_with_budget(
     setting: &Setting,
     detail: AnswerDetail,
@@ -84,12 +90,14 @@ pub(super) fn answer_with_budget(
     })
 }
 
-/// Returns a lower bound on the probability that [`Mode::Push`] leaves a given node uninformed; `None` without a round limit.
+/// Returns a lower bound on the probability that [`Mode::Push`] leaves a given node uninformed; `None`
+/// without a round limit.
 ///
-/// This is the mean-field approximation: every round starts from the mean number of uninformed nodes. It is a lower bound by Jensen's
-/// inequality, because a round is a convex function of that number.
+/// This is the mean-field approximation: every round starts from the mean number of uninformed nodes.
+/// It is a lower bound by Jensen's inequality, because a round is a convex function of that number.
 ///
-/// Ignores the mode of the setting. Costs O(1) per round. After a million rounds, the remaining rounds are computed as if all nodes pushed.
+/// Ignores the mode of the setting. Costs O(1) per round.
+/// After a million rounds, the remaining rounds are computed as if all nodes pushed.
 pub fn mean_field(setting: &Setting) -> Option<f64> {
     let rounds = setting.rounds?;
     if setting.nodes <= 1 {
@@ -97,7 +105,8 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     }
     let model = PushModel::new(setting);
     let nodes = setting.nodes as f64;
-    // Track both counts, because `nodes - uninformed` would lose precision: an `f64` cannot distinguish 2^60 from 2^60 - 1.
+    // Track both counts, because `nodes - uninformed` would lose precision: an `f64` cannot distinguish 2^60
+    // from 2^60 - 1.
     let (mut informed, mut uninformed) = (1.0, nodes - 1.0);
     let computed_rounds = rounds.min(1_000_000);
     for _ in 0..computed_rounds {
@@ -120,7 +129,8 @@ mod tests {
         Setting { nodes, fanout, rounds: Some(rounds), loss: Chance::new(loss).unwrap(), mode: Mode::Push }
     }
 
-    /// Compares an approximation with the exact answer. Returns the relative errors of `per_node_miss` and `p_not_all`.
+    /// Compares an approximation with the exact answer.
+    /// Returns the relative errors of `per_node_miss` and `p_not_all`.
     fn relative_errors(setting: &Setting) -> (f64, f64) {
         let (exact, approximate) = (exact::answer(setting).unwrap(), answer(setting).unwrap());
         let Method::Approximate { error_bound } = approximate.method else { panic!("{approximate:?}") };
@@ -152,7 +162,8 @@ mod tests {
 
     #[test]
     fn a_large_fanout_needs_no_exact_first_phase() {
-        // After the first round 1 + K nodes are informed. A node stays uninformed if all of them miss it in the second round.
+        // After the first round 1 + K nodes are informed.
+        // A node stays uninformed if all of them miss it in the second round.
         let answer = answer(&push(1_000_000, 2_143, 2, 0.0)).unwrap();
         let p_miss = libm::exp(2_145.0 * libm::log1p(-2_143.0 / 999_999.0));
         assert!((answer.per_node_miss / p_miss - 1.0).abs() < 1e-10, "{} {p_miss}", answer.per_node_miss);
@@ -171,7 +182,8 @@ mod tests {
 
     #[test]
     fn the_first_rounds_of_a_huge_cluster_lose_no_digits() {
-        // No node is reached twice yet, and half of the pushes are lost. So the mean number of informed nodes doubles in every round.
+        // No node is reached twice yet, and half of the pushes are lost.
+        // So the mean number of informed nodes doubles in every round.
         let answer = answer(&push(u64::MAX, 2, 10, 0.5)).unwrap();
         assert!((answer.mean_informed - 1_024.0).abs() < 1e-8, "{}", answer.mean_informed);
         assert!((answer.expected_messages - 2.0 * 1_023.0).abs() < 1e-8);

@@ -17,7 +17,8 @@ impl Estimate {
         Estimate { mean, standard_error: Some(0.0) }
     }
 
-    /// Returns the z-score `(mean - truth) / standard_error`, or `None` if the standard error is unknown or 0.
+    /// Returns the z-score `(mean - truth) / standard_error`, or `None` if the standard error is unknown
+    /// or 0.
     pub fn z(self, truth: f64) -> Option<f64> {
         self.standard_error.filter(|error| *error > 0.0).map(|error| (self.mean - truth) / error)
     }
@@ -32,7 +33,8 @@ impl Estimate {
     }
 }
 
-/// The count, sum and sum of squares of a sample of integers. The caller must ensure that the sum of squares fits into 128 bits.
+/// The count, sum and sum of squares of a sample of integers.
+/// The caller must ensure that the sum of squares fits into 128 bits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moments {
     count: u64,
@@ -68,8 +70,8 @@ impl Moments {
 
     /// Computes the standard error of the mean.
     ///
-    /// First sums the squared deviations from `floor(mean)`, which is exact in integers and avoids cancellation. Then subtracts
-    /// `remainder^2 / count` to get the squared deviations from the exact mean.
+    /// First sums the squared deviations from `floor(mean)`, which is exact in integers and avoids
+    /// cancellation. Then subtracts `remainder^2 / count` to get the squared deviations from the exact mean.
     fn standard_error(self) -> f64 {
         let count = u128::from(self.count);
         let (floor, remainder) = (self.sum / count, self.sum % count);

@@ -1,7 +1,8 @@
 //! Exact answers: sums over all possible outcomes.
 //!
-//! All terms are products of non-negative numbers, so small probabilities keep their precision. The order of the sums is fixed, so the
-//! result is the same on every machine. A computation fails if it exceeds its budget of multiply-adds.
+//! All terms are products of non-negative numbers, so small probabilities keep their precision. The order of
+//! the sums is fixed, so the result is the same on every machine. A computation fails if it exceeds its
+//! budget of multiply-adds.
 
 mod ages;
 mod chain;
@@ -27,10 +28,12 @@ const MAX_WORK_FOR_ROUNDS: u64 = 300_000_000;
 ///
 /// Supports up to 4,000,000 nodes. The approximate cost in multiply-adds is:
 /// - push and push-pull: up to `nodes^2 * fanout` per round; pull: `nodes^1.5` per round;
-/// - push-once and limited: `nodes^1.5 * fanout` in total if `rounds` is `None`, otherwise up to `nodes^3 * fanout` per round.
+/// - push-once and limited: `nodes^1.5 * fanout` in total if `rounds` is `None`, otherwise up to
+///   `nodes^3 * fanout` per round.
 ///
 /// # Errors
-/// [`NoAnswer::Endless`] for push, pull or push-pull without a number of rounds. [`NoAnswer::TooLarge`] if it takes too much work.
+/// [`NoAnswer::Endless`] for push, pull or push-pull without a number of rounds.
+/// [`NoAnswer::TooLarge`] if it takes too much work.
 pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
     answer_within(setting, Work::DEFAULT)
 }
@@ -48,7 +51,8 @@ pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAn
 pub(super) enum AnswerDetail {
     /// All parts.
     All,
-    /// Only the final state, without [`Answer::rounds_to_all`]. Per-round states are included only if they cost no extra work.
+    /// Only the final state, without [`Answer::rounds_to_all`].
+    /// Per-round states are included only if they cost no extra work.
     End,
 }
 
@@ -82,7 +86,8 @@ pub(super) fn answer_with_budget(
 
 /// Returns an equivalent setting with a simpler mode, if there is one.
 ///
-/// `Limited` equals `PushOnce` if a node reaches its message limit in one round, and `Push` if the limit never stops a node.
+/// `Limited` equals `PushOnce` if a node reaches its message limit in one round, and `Push` if the limit
+/// never stops a node.
 fn simplify(setting: &Setting) -> Setting {
     let contacts = setting.contacts();
     let Mode::Limited { copies } = setting.mode else { return *setting };
@@ -95,14 +100,16 @@ fn simplify(setting: &Setting) -> Setting {
     if never_stops { Setting { mode: Mode::Push, ..*setting } } else { *setting }
 }
 
-/// Computes the state in which no node sends any more. Adds the per-round states if `detail` requests them and the budget suffices.
+/// Computes the state in which no node sends any more.
+/// Adds the per-round states if `detail` requests them and the budget suffices.
 fn run_to_quiescence(
     setting: &Setting,
     detail: AnswerDetail,
     budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
     let (final_mass, relative_error) = quiescence::final_distribution(setting, budget)?;
-    // The per-round states are optional: on any error they are left out. `AnswerDetail::End` skips the work by returning an error.
+    // The per-round states are optional: on any error they are left out.
+    // `AnswerDetail::End` skips the work by returning an error.
     let per_round = budget.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
         (AnswerDetail::End, _) => Err(NoAnswer::TooLarge),
         (AnswerDetail::All, Mode::Limited { .. }) => ages::run(setting, None, budget),
@@ -111,14 +118,16 @@ fn run_to_quiescence(
         }
     });
     let states = per_round.map_or(Vec::new(), |trajectory| trajectory.states);
-    // `final_mass` is the distribution of the number of uninformed nodes. Every informed node except the source has forwarded the rumour.
+    // `final_mass` is the distribution of the number of uninformed nodes.
+    // Every informed node except the source has forwarded the rumour.
     let mean_forwarders = (setting.nodes - 1) as f64 - final_mass.mean();
     let messages = messages_per_node(setting, None, SenderRole::Source)
         + messages_per_node(setting, None, SenderRole::Forwarder) * mean_forwarders;
     Ok(Trajectory { states, final_mass, messages, responses: 0.0, relative_error, rounds_to_all: None })
 }
 
-/// Returns the mean total number of messages for push-once and limited, from the number of nodes informed in each round.
+/// Returns the mean total number of messages for push-once and limited, from the number of nodes informed in
+/// each round.
 fn expected_messages(setting: &Setting, rounds: Option<u32>, states: &[SpreadState]) -> f64 {
     let rounds_left = |round: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(round as u64));
     let newly_informed = states.windows(2).map(|pair| pair[0].uninformed - pair[1].uninformed).zip(1..);
@@ -133,7 +142,8 @@ enum SenderRole {
     Forwarder,
 }
 
-/// Returns how many messages a newly informed node sends in the remaining rounds. `None` means unlimited rounds.
+/// Returns how many messages a newly informed node sends in the remaining rounds.
+/// `None` means unlimited rounds.
 fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRole) -> f64 {
     let contacts = setting.contacts();
     let is_forwarder = matches!(role, SenderRole::Forwarder);

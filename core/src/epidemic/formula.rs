@@ -1,7 +1,8 @@
 //! The textbook formula. It assumes that only the source pushes, in every round, and that no message is lost.
 //!
-//! P(miss) = ((N - 1 - K) / (N - 1))^R, for N nodes, fanout K and R rounds. For [`Mode::Push`](super::Mode::Push) without loss, this is a
-//! loose upper bound on the probability that a given node is missed. For the other modes it is not a bound.
+//! P(miss) = ((N - 1 - K) / (N - 1))^R, for N nodes, fanout K and R rounds. For
+//! [`Mode::Push`](super::Mode::Push) without loss, this is a loose upper bound on the probability that a
+//! given node is missed. For the other modes it is not a bound.
 
 use super::answer::NoAnswer;
 use crate::base::ratio::Chance;
@@ -19,7 +20,8 @@ pub struct MinFanout {
 
 /// Returns the probability that a given node stays uninformed according to the formula.
 ///
-/// A fanout above `nodes - 1` has the same effect as `nodes - 1`. The result is 1 for 0 rounds, and 0 if there is no node but the source.
+/// A fanout above `nodes - 1` has the same effect as `nodes - 1`.
+/// The result is 1 for 0 rounds, and 0 if there is no node but the source.
 pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
     let peer_count = nodes.saturating_sub(1);
     let not_contacted = peer_count.saturating_sub(fanout);
@@ -33,7 +35,8 @@ pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
     }
 }
 
-/// Returns the smallest fanout with which a given node is missed with a probability of at most `1 - target`, to 12 significant digits.
+/// Returns the smallest fanout with which a given node is missed with a probability of at most `1 - target`,
+/// to 12 significant digits.
 ///
 /// Costs O(log nodes). For a target of 1 the result is `nodes - 1`.
 ///
@@ -52,7 +55,8 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
     if rounds == 0 {
         return Err(NoAnswer::NoRounds);
     }
-    // Only a fanout of `nodes - 1` is certain to reach all nodes. The search below could stop earlier, where `miss` underflows to 0.
+    // Only a fanout of `nodes - 1` is certain to reach all nodes.
+    // The search below could stop earlier, where `miss` underflows to 0.
     if target == Chance::ALWAYS {
         return Ok(with_fanout(peer_count));
     }
@@ -70,7 +74,8 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
 
 /// Returns the highest probability of failure that a target allows.
 ///
-/// The result is slightly increased, so that rounding cannot reject an exact tie, such as a miss probability of 1/100 for a target of 0.99.
+/// The result is slightly increased, so that rounding cannot reject an exact tie, such as a miss probability
+/// of 1/100 for a target of 0.99.
 pub(super) fn max_failure(target: Chance) -> f64 {
     (1.0 - target.as_f64()) * (1.0 + 1e-12)
 }

@@ -1,7 +1,7 @@
 //! Finds the smallest fanout that reaches a target probability.
 //!
-//! With all other parameters fixed, a larger fanout never informs fewer nodes. So an exponential search followed by a binary search finds
-//! the smallest one.
+//! With all other parameters fixed, a larger fanout never informs fewer nodes.
+//! So an exponential search followed by a binary search finds the smallest one.
 
 use super::answer::NoAnswer;
 use super::approximate::mean_field;
@@ -34,7 +34,8 @@ impl Criterion {
 pub struct MinFanout {
     /// The fanout K.
     pub fanout: u64,
-    /// The probabilities at `fanout`. To save work, [`Answer::informed`] and [`Answer::rounds_to_all`] are left out.
+    /// The probabilities at `fanout`.
+    /// To save work, [`Answer::informed`] and [`Answer::rounds_to_all`] are left out.
     pub at: Answer,
     /// The probabilities at `fanout - 1`. `None` if `fanout` is 0, or if computing them takes too much work.
     pub below: Option<Answer>,
@@ -43,18 +44,21 @@ pub struct MinFanout {
 /// Computation budget for a whole search: about two seconds.
 const MAX_SEARCH_WORK: Work = Work::new(4_000_000_000);
 
-/// Returns the smallest fanout whose probability of failure is at most `1 - target`, to 12 significant digits.
+/// Returns the smallest fanout whose probability of failure is at most `1 - target`, to 12 significant
+/// digits.
 ///
-/// Ignores `setting.fanout`. Evaluates about 2 log2(K) fanouts for a result K. [`Answer::method`] says whether the answers are exact.
+/// Ignores `setting.fanout`. Evaluates about 2 log2(K) fanouts for a result K.
+/// [`Answer::method`] says whether the answers are exact.
 ///
 /// # Errors
-/// [`NoAnswer::NoRounds`], [`NoAnswer::AllLost`] or [`NoAnswer::AllNotEnough`] if no fanout reaches the target. Otherwise the errors of
-/// [`answer`](super::answer()).
+/// [`NoAnswer::NoRounds`], [`NoAnswer::AllLost`] or [`NoAnswer::AllNotEnough`] if no fanout reaches the
+/// target. Otherwise the errors of [`answer`](super::answer()).
 pub fn min_fanout(setting: &Setting, target: Chance, criterion: Criterion) -> Result<MinFanout, NoAnswer> {
     min_fanout_within(setting, target, criterion, MAX_SEARCH_WORK)
 }
 
-/// Searches like [`min_fanout`], with at most `budget` multiply-adds in total. One fanout costs at most twice [`Work::DEFAULT`].
+/// Searches like [`min_fanout`], with at most `budget` multiply-adds in total.
+/// One fanout costs at most twice [`Work::DEFAULT`].
 ///
 /// # Errors
 /// The same errors as for [`min_fanout`].
@@ -132,10 +136,12 @@ impl FanoutSearch {
         }
     }
 
-    /// Returns whether `fanout` certainly misses the target. Uses the mean-field approximation, a cheap lower bound on failure.
+    /// Returns whether `fanout` certainly misses the target.
+    /// Uses the mean-field approximation, a cheap lower bound on failure.
     fn is_ruled_out_by_mean_field(&self, fanout: u64, target: Chance) -> bool {
         let setting = Setting { fanout, ..self.setting };
-        // It bounds the probability to miss a given node. Missing any node is at least as likely, so it serves both criteria.
+        // It bounds the probability to miss a given node.
+        // Missing any node is at least as likely, so it serves both criteria.
         setting.mode == Mode::Push
             && mean_field(&setting).is_some_and(|p_miss| p_miss > 1.000_001 * max_failure(target))
     }
@@ -155,9 +161,11 @@ impl FanoutSearch {
             return true;
         }
         match mode {
-            // The source misses at most one node. In round 2, each node that it informed contacts all nodes except the source.
+            // The source misses at most one node.
+            // In round 2, each node that it informed contacts all nodes except the source.
             Mode::PushOnce(Sender::LeftOut) => has_second_round && fanout > 0 && fanout + 1 >= peer_count,
-            // In round 2 the fanout exceeds the number of other uninformed nodes, so each node pulls from an informed one.
+            // In round 2 the fanout exceeds the number of other uninformed nodes, so each node pulls from an
+            // informed one.
             Mode::PushPull => has_second_round && fanout >= peer_count - fanout,
             Mode::Push | Mode::PushOnce(Sender::Drawn) | Mode::Limited { .. } | Mode::Pull => false,
         }
@@ -176,7 +184,8 @@ impl FanoutSearch {
         Ok(&self.cache[self.cache.len() - 1].1)
     }
 
-    /// Returns the result of the search: `fanout` with its answer, and the answer for the next smaller fanout.
+    /// Returns the result of the search: `fanout` with its answer, and the answer for the next smaller
+    /// fanout.
     fn finish(mut self, fanout: u64) -> Result<MinFanout, NoAnswer> {
         let answer = self.cached_answer(fanout)?.clone();
         let below = fanout.checked_sub(1).and_then(|below| self.cached_answer(below).cloned().ok());

@@ -1,7 +1,8 @@
 //! Monte Carlo simulation of spreading rumours.
 //!
-//! Every trial has its own random stream, and all sums are integers. So the same seed gives the same answer on any machine and with any
-//! number of threads. This module does not use the formulas of the other modules, so tests can compare the exact answers with it.
+//! Every trial has its own random stream, and all sums are integers. So the same seed gives the same answer
+//! on any machine and with any number of threads. This module does not use the formulas of the other modules,
+//! so tests can compare the exact answers with it.
 
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
@@ -56,12 +57,14 @@ pub use TrialsError as Refusal;
 /// Approximate total number of messages below which a single thread is used.
 const MIN_PARALLEL_MESSAGES: u64 = 1 << 18;
 
-/// Approximate number of messages that a thread simulates between two progress reports. This takes about 50 ms.
+/// Approximate number of messages that a thread simulates between two progress reports.
+/// This takes about 50 ms.
 const MESSAGES_PER_BATCH: u64 = 1 << 24;
 
 /// Runs `count` trials of a setting.
 ///
-/// Uses all cores. Takes about 3 ns per push. Each thread needs about 4 bytes of memory per node that is reached.
+/// Uses all cores. Takes about 3 ns per push.
+/// Each thread needs about 4 bytes of memory per node that is reached.
 ///
 /// # Errors
 /// A [`TrialsError`] if the trials cannot be run.
@@ -79,10 +82,11 @@ pub fn trials(setting: &Setting, count: u64, seed: u64) -> Result<Trials, Trials
     trials_with_progress(setting, count, seed, core_count(), &AtomicBool::new(false), |_| ())
 }
 
-/// Runs trials like [`trials`], on `jobs` threads, and reports the number of finished trials from time to time.
+/// Runs trials like [`trials`], on `jobs` threads, and reports the number of finished trials from time to
+/// time.
 ///
-/// After `stop` is set, the current batch is abandoned within milliseconds. The result then covers the trials of the last progress report,
-/// and equals the result of a call with this smaller `count`.
+/// After `stop` is set, the current batch is abandoned within milliseconds. The result then covers the trials
+/// of the last progress report, and equals the result of a call with this smaller `count`.
 ///
 /// # Errors
 /// A [`TrialsError`] if the trials cannot be run, or if `stop` was set before the first batch was finished.
@@ -117,7 +121,8 @@ pub fn trials_on_links(
     run_trials(links, setting, count, seed, jobs, stop, progress)
 }
 
-/// Runs trials in which each node has these neighbours, or else all other nodes. They are built only if the trials can run.
+/// Runs trials in which each node has these neighbours, or else all other nodes.
+/// They are built only if the trials can run.
 pub(crate) fn run_trials(
     links: impl FnOnce() -> Option<on_links::Links>,
     setting: &Setting,
@@ -174,7 +179,8 @@ fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &At
     run_in_order(chunk_starts, runners, run_chunk, ControlFlow::<()>::Continue);
 }
 
-/// Returns the maximum number of messages in one trial. Fails if a trial never ends, or if the sums over `count` trials could overflow.
+/// Returns the maximum number of messages in one trial.
+/// Fails if a trial never ends, or if the sums over `count` trials could overflow.
 fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
     let &Setting { nodes, rounds, mode, .. } = setting;
     if nodes > u64::from(u32::MAX) {
@@ -189,7 +195,8 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
         (Mode::Limited { copies }, _) => u64::from(copies),
     };
     let messages = nodes.checked_mul(per_node).ok_or(TrialsError::TooMuch)?;
-    // For variances, the squared counts of messages, informed nodes and rounds are summed over all trials. The sums must fit into 128 bits.
+    // For variances, the squared counts of messages, informed nodes and rounds are summed over all trials.
+    // The sums must fit into 128 bits.
     let largest = u128::from(messages.max(nodes).max(u64::from(u32::MAX)));
     (largest * largest).checked_mul(count.into()).ok_or(TrialsError::TooMuch)?;
     Ok(messages)
@@ -274,7 +281,8 @@ mod tests {
         assert!(more.mean - less.mean > 5.0 * error, "{more:?} {less:?}");
     }
 
-    /// A cluster of three nodes with one contact per round, for which the probabilities can be derived by hand.
+    /// A cluster of three nodes with one contact per round, for which the probabilities can be derived by
+    /// hand.
     #[test]
     fn three_nodes_agree_with_manual_calculation() {
         let run = |mode, rounds, loss| trials(&setting(mode, 3, 1, Some(rounds), loss), 40_000, 4).unwrap();
@@ -288,14 +296,15 @@ mod tests {
         let push_pull = run(Mode::PushPull, 1, 0.0);
         assert_near(push_pull.atomic_rate, 0.5, 0.0);
         assert_near(push_pull.delivery_rate, 0.75, 0.0);
-        // A node is reached by a push with probability 1/4 and by a pull with 1/2 * 1/4, so it is missed with 3/4 * 7/8.
+        // A node is reached by a push with probability 1/4 and by a pull with 1/2 * 1/4, so it is missed with
+        // 3/4 * 7/8.
         assert_near(run(Mode::PushPull, 1, 0.5).delivery_rate, 1.0 - 0.75 * 0.875, 0.0);
-        // The second node pushes back to the source with probability 1/2, and otherwise reaches the third node. With the source left out it
-        // always reaches the third node.
+        // The second node pushes back to the source with probability 1/2, and otherwise reaches the third
+        // node. With the source left out it always reaches the third node.
         assert_near(run(Mode::PushOnce(Sender::Drawn), 2, 0.0).atomic_rate, 0.5, 0.0);
         assert_eq!(run(Mode::PushOnce(Sender::LeftOut), 2, 0.0).atomic_rate.mean, 1.0);
-        // Each node sends three copies. The source sends all of them to the same node with probability 1/4, and that node sends all of them
-        // back with 1/8.
+        // Each node sends three copies. The source sends all of them to the same node with probability 1/4,
+        // and that node sends all of them back with 1/8.
         let limited = trials(&setting(Mode::Limited { copies: 3 }, 3, 1, None, 0.0), 40_000, 4).unwrap();
         assert_near(limited.atomic_rate, 1.0 - 0.25 * 0.125, 0.0);
         assert_near(limited.messages, 9.0 - 3.0 * 0.25 * 0.125, 0.0);
@@ -420,7 +429,8 @@ mod tests {
         trials_on_links(topology, setting, count, 5, 1, &AtomicBool::new(false), |_| ()).unwrap()
     }
 
-    /// With all nodes as neighbours, the simulation for topologies must agree with the exact answer for the complete graph.
+    /// With all nodes as neighbours, the simulation for topologies must agree with the exact answer for the
+    /// complete graph.
     #[test]
     fn trials_with_neighbours_agree_with_the_exact_answer() {
         let complete = Topology::SmallWorld { k: 6, rewire: Chance::NEVER };

@@ -1,9 +1,12 @@
-//! Simulation of rumour mongering from Demers et al., "Epidemic algorithms for replicated database maintenance" (1987).
+//! Simulation of rumour mongering from Demers et al., "Epidemic algorithms for replicated database
+//! maintenance" (1987).
 //!
-//! In the paper's terms, a site is first *susceptible*, then *infective* (it spreads the rumour), then *removed*.
+//! In the paper's terms, a site is first *susceptible*, then *infective* (it spreads the rumour), then
+//! *removed*.
 //!
-//! Two details are necessary to reproduce the paper's figures. First, a contact is *unnecessary* only if the receiver had the rumour at
-//! the start of the cycle. Second, only consecutive unnecessary contacts count towards removal.
+//! Two details are necessary to reproduce the paper's figures. First, a contact is *unnecessary* only if the
+//! receiver had the rumour at the start of the cycle. Second, only consecutive unnecessary contacts count
+//! towards removal.
 
 use std::num::NonZeroU16;
 use std::ops::ControlFlow;
@@ -23,7 +26,8 @@ pub struct Mongering {
     pub interest: Interest,
     /// How a site stops spreading the rumour.
     pub removal: Removal,
-    /// The parameter k of the paper: the number of counted contacts after which a site stops, exactly or on average.
+    /// The parameter k of the paper: the number of counted contacts after which a site stops, exactly or on
+    /// average.
     pub k: NonZeroU16,
 }
 
@@ -41,8 +45,8 @@ pub enum Direction {
 pub enum Interest {
     /// Every contact counts, whether or not the other site needed the rumour.
     Blind,
-    /// Only unnecessary contacts count. In pull mode, all pulls from a site in one cycle count as one contact, which is unnecessary
-    /// if none of the pulling sites needed the rumour.
+    /// Only unnecessary contacts count. In pull mode, all pulls from a site in one cycle count as one
+    /// contact, which is unnecessary if none of the pulling sites needed the rumour.
     Feedback,
 }
 
@@ -207,7 +211,8 @@ impl Sites {
         index + u32::from(index >= caller)
     }
 
-    /// Delivers the rumour to a site. The rumour counts as needed if the site lacked it at the start of the cycle.
+    /// Delivers the rumour to a site.
+    /// The rumour counts as needed if the site lacked it at the start of the cycle.
     fn deliver(&mut self, site: u32) -> ContactResult {
         match self.sites[site as usize] {
             Site::Susceptible => {
@@ -220,14 +225,16 @@ impl Sites {
         }
     }
 
-    /// Records the result of a contact at an infective site. If the site has several contacts in a cycle, `Needed` wins.
+    /// Records the result of a contact at an infective site.
+    /// If the site has several contacts in a cycle, `Needed` wins.
     fn record_contact(&mut self, site: u32, result: ContactResult) {
         if let Site::Infective { contact, .. } = &mut self.sites[site as usize] {
             *contact = result.max(*contact);
         }
     }
 
-    /// Applies this cycle's contacts to each infective site, and removes the sites that stop spreading the rumour.
+    /// Applies this cycle's contacts to each infective site, and removes the sites that stop spreading the
+    /// rumour.
     fn lose_interest(&mut self, mongering: &Mongering, stream: &mut Stream) {
         let Sites { sites, infective, .. } = self;
         infective.retain(|site| {
@@ -246,7 +253,8 @@ impl Sites {
     }
 }
 
-/// Returns the state of a site after a cycle. An infective site resets or raises its contact counter, and may be removed.
+/// Returns the state of a site after a cycle.
+/// An infective site resets or raises its contact counter, and may be removed.
 fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
     let Site::Infective { count, contact } = site else { return site };
     let count = match (contact, mongering.interest) {
@@ -287,8 +295,9 @@ mod tests {
 
     /// Returns whether a result is consistent with the one printed in the paper.
     ///
-    /// After allowing for rounding, the two may differ by at most 3 standard errors. The paper does not give its number of trials, so 100
-    /// are assumed. For the residue, the variance is at least that of sites that are missed independently.
+    /// After allowing for rounding, the two may differ by at most 3 standard errors. The paper does not give
+    /// its number of trials, so 100 are assumed. For the residue, the variance is at least that of sites that
+    /// are missed independently.
     fn agrees(printed: f64, rounding: f64, ours: Estimate, trials: u64, min_variance: f64) -> bool {
         let error = ours.standard_error.unwrap();
         let variance = (error * error * trials as f64).max(min_variance);

@@ -1,4 +1,5 @@
-//! Takes the state that a node [offers](Node::inspect_state), in a form that does not depend on the node's type.
+//! Takes the state that a node [offers](Node::inspect_state), in a form that does not depend on the node's
+//! type.
 
 use std::any::TypeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -33,7 +34,8 @@ pub(crate) fn to_json(data: &impl super::Data) -> Json {
     catch_unwind(AssertUnwindSafe(convert)).unwrap_or_default()
 }
 
-/// Returns whether nodes of this type offer a state: the default, `()`, has no size. As a constant, this costs other nodes nothing.
+/// Returns whether nodes of this type offer a state: the default, `()`, has no size.
+/// As a constant, this costs other nodes nothing.
 pub(crate) const fn offers_state<N: Node>() -> bool {
     const fn size_of_result<A, R>(_: &impl Fn(A) -> R) -> usize {
         size_of::<R>()

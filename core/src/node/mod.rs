@@ -1,4 +1,5 @@
-//! The interface of a node, which `rumormill-node` defines, and the simulator's models of its services and of torn writes.
+//! The interface of a node, which `rumormill-node` defines, and the simulator's models of its services and of
+//! torn writes.
 
 pub(crate) mod inspection;
 #[doc(hidden)]

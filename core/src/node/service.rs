@@ -1,8 +1,9 @@
 //! Maelstrom's services for nodes: three key-value stores and a source of timestamps.
 //!
-//! The services never fail, and partitions do not affect them. See [`Service`] for their consistency guarantees. The responses are those of
-//! Maelstrom 0.2.5 (src/maelstrom/service.clj), except for one bug of its seq-kv that is fixed here; see `seq_kv.rs`. This module knows
-//! neither the network nor the clock, and the caller passes in the random numbers.
+//! The services never fail, and partitions do not affect them. See [`Service`] for their consistency
+//! guarantees. The responses are those of Maelstrom 0.2.5 (src/maelstrom/service.clj), except for one bug of
+//! its seq-kv that is fixed here; see `seq_kv.rs`. This module knows neither the network nor the clock, and
+//! the caller passes in the random numbers.
 
 use serde::Deserialize;
 
@@ -40,9 +41,11 @@ pub struct Services {
 }
 
 impl Services {
-    /// Handles a request. `caller` identifies the node or client, because seq-kv remembers for each caller which state it has seen.
+    /// Handles a request. `caller` identifies the node or client, because seq-kv remembers for each caller
+    /// which state it has seen.
     ///
-    /// Returns `None` if the service does not support the request. In that case the service sends no response.
+    /// Returns `None` if the service does not support the request.
+    /// In that case the service sends no response.
     pub fn ask(
         &mut self,
         service: Service,
@@ -94,7 +97,8 @@ fn mismatch_error(current: &Value, expected: &str) -> Rejection {
     Rejection { code: ErrorCode::PreconditionFailed, text }
 }
 
-/// Applies a request to the current value of its key. Returns the response, and the key's new value if the request changes it.
+/// Applies a request to the current value of its key.
+/// Returns the response, and the key's new value if the request changes it.
 fn apply_request(request: &Ask, current: Option<&Value>) -> (Result<Answer, Rejection>, Option<Value>) {
     match (request, current) {
         (Ask::Read { .. }, Some(value)) => (Ok(Answer::Value(value.clone())), None),

@@ -1,4 +1,5 @@
-//! Random disk contents after a crash. In each function, `versions[0]` is the synced state, followed by unsynced states, oldest first.
+//! Random disk contents after a crash.
+//! In each function, `versions[0]` is the synced state, followed by unsynced states, oldest first.
 
 use std::collections::BTreeSet;
 
@@ -11,14 +12,16 @@ mod crash_states;
 
 pub(crate) use crash_states::{CrashStates, MAX_CRASH_STATES};
 
-/// Picks the version that survives a crash. The synced version has probability 1/2, because losing all unsynced writes reveals the most bugs.
+/// Picks the version that survives a crash.
+/// The synced version has probability 1/2, because losing all unsynced writes reveals the most bugs.
 pub(crate) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a T {
     let unsynced_count = versions.len() as u64 - 1;
     let keeps_unsynced = unsynced_count > 0 && stream.below(2) == 1;
     &versions[if keeps_unsynced { 1 + stream.below(unsynced_count) as usize } else { 0 }]
 }
 
-/// Treats each field as a file, and picks its surviving version independently. Returns the synced state if the mix is not a valid `D`.
+/// Treats each field as a file, and picks its surviving version independently.
+/// Returns the synced state if the mix is not a valid `D`.
 pub(crate) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
     from_files(&mix_fields(&versions.iter().map(to_files).collect::<Vec<_>>(), stream), &versions[0])
 }
@@ -33,19 +36,22 @@ fn from_files<D: Data>(files: &Json, synced: &D) -> D {
     serde_json::from_str(&files.to_string()).unwrap_or_else(|_| synced.clone())
 }
 
-/// Returns the names of the files of all versions, or `None` if the state is one file because a version is no object.
+/// Returns the names of the files of all versions, or `None` if the state is one file because a version is no
+/// object.
 fn field_names(versions: &[Json]) -> Option<BTreeSet<&String>> {
     let names = versions.iter().filter_map(Json::as_object).flat_map(|object| object.keys());
     versions.iter().all(Json::is_object).then(|| names.collect())
 }
 
-/// If a file is a list that has only grown since its sync, returns its synced length and its new entries with the old ones.
+/// If a file is a list that has only grown since its sync, returns its synced length and its new entries with
+/// the old ones.
 fn torn_append<'a>(synced: Option<&Json>, new: Option<&'a Json>) -> Option<(usize, &'a [Json])> {
     let (synced, new) = (synced?.as_array()?, new?.as_array()?);
     (new.len() > synced.len() && new.starts_with(synced)).then_some((synced.len(), new))
 }
 
-/// Builds a JSON object in which each field comes from an independently picked version. Any other value is treated as one file.
+/// Builds a JSON object in which each field comes from an independently picked version.
+/// Any other value is treated as one file.
 fn mix_fields(versions: &[Json], stream: &mut Stream) -> Json {
     let Some(names) = field_names(versions) else {
         return pick_file(&versions.iter().map(Some).collect::<Vec<_>>(), stream).unwrap_or_default();
@@ -57,7 +63,8 @@ fn mix_fields(versions: &[Json], stream: &mut Stream) -> Json {
     Json::Object(names.into_iter().filter_map(pick_field).collect())
 }
 
-/// Picks a version of one file; `None` means that it does not exist. An append to a list may be torn, so that only a prefix is left.
+/// Picks a version of one file; `None` means that it does not exist.
+/// An append to a list may be torn, so that only a prefix is left.
 fn pick_file(versions: &[Option<&Json>], stream: &mut Stream) -> Option<Json> {
     let picked = *pick_version(versions, stream);
     let Some((synced_len, entries)) = torn_append(versions[0], picked) else { return picked.cloned() };

@@ -1,14 +1,16 @@
-//! CASPaxos: a replicated register for each key, changed by consensus without a log (Rystsov, "CASPaxos: Replicated state machines without
-//! logs", 2018; based on Lamport's Paxos).
+//! CASPaxos: a replicated register for each key, changed by consensus without a log (Rystsov, "CASPaxos:
+//! Replicated state machines without logs", 2018; based on Lamport's Paxos).
 //!
-//! A proposer first asks a majority to promise that they accept no older proposal. Each promise includes the register that the node
-//! accepted last. The proposer takes the newest of them, applies the clients' requests, and sends the result to all nodes. The change is
-//! decided once a majority has accepted it. Reads are decided like changes, so that a later read cannot return an older value. As long as
-//! no other node proposes, the promises also cover the next change.
+//! A proposer first asks a majority to promise that they accept no older proposal. Each promise includes the
+//! register that the node accepted last. The proposer takes the newest of them, applies the clients'
+//! requests, and sends the result to all nodes. The change is decided once a majority has accepted it. Reads
+//! are decided like changes, so that a later read cannot return an older value. As long as no other node
+//! proposes, the promises also cover the next change.
 //!
-//! Any node may propose, but concurrent proposals defeat each other. So each key has a leader, and the other nodes submit their clients'
-//! requests to it. If the leader does not answer, they submit the requests to the next leader (see `client_side`). Two nodes may therefore
-//! propose the same change. To apply it only once, the register records which requests it has served.
+//! Any node may propose, but concurrent proposals defeat each other. So each key has a leader, and the other
+//! nodes submit their clients' requests to it. If the leader does not answer, they submit the requests to the
+//! next leader (see `client_side`). Two nodes may therefore propose the same change. To apply it only once,
+//! the register records which requests it has served.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -38,8 +40,8 @@ pub use register::{Answer, Ask, Batch, Register};
 pub struct Config {
     /// Time to wait for a majority before messages are repeated to the nodes that have not answered.
     pub retry: Span,
-    /// Time after which clients get a timeout error, if no majority has answered; null for never. The outcome of their requests is then
-    /// unknown.
+    /// Time after which clients get a timeout error, if no majority has answered; null for never.
+    /// The outcome of their requests is then unknown.
     #[serde(deserialize_with = "delay_or_never", serialize_with = "never_as_null")]
     #[schemars(with = "Option<Span>")]
     pub patience: Span,
@@ -153,7 +155,8 @@ struct KeyState {
     proposal: Option<Proposal>,
     /// This node's last proposal, if a majority accepted it.
     ///
-    /// The next proposal reuses the promises for this one, and skips phase 1. If another node has proposed since, the acceptors refuse.
+    /// The next proposal reuses the promises for this one, and skips phase 1.
+    /// If another node has proposed since, the acceptors refuse.
     last_decided: Option<(Ballot, Register)>,
     /// The greatest round number seen so far.
     round: u64,
@@ -162,7 +165,8 @@ struct KeyState {
 /// A CASPaxos node. It is a proposer and an acceptor.
 #[derive(Debug)]
 pub struct CasPaxos {
-    /// Identifies this start of the node. It is random, and below 2^53 so that JSON readers that use floats do not round it.
+    /// Identifies this start of the node.
+    /// It is random, and below 2^53 so that JSON readers that use floats do not round it.
     incarnation: u64,
     acceptor: Acceptor,
     /// The state of each key. Timers identify a key by its index here.
@@ -298,7 +302,8 @@ impl CasPaxos {
         self.start_phase_2(key_index, ctx);
     }
 
-    /// Repeats the messages of the current proposal. If too many nodes refused it, restarts it with a greater ballot instead.
+    /// Repeats the messages of the current proposal.
+    /// If too many nodes refused it, restarts it with a greater ballot instead.
     fn retry_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         match self.keys[key_index].proposal {
             Some(Proposal { phase: PaxosPhase::Defeated, .. }) => self.start_phase_1(key_index, ctx),
@@ -359,7 +364,8 @@ impl CasPaxos {
         }
     }
 
-    /// Completes a decided proposal: sends each batch's answers to the node that submitted it, then proposes the queued batches.
+    /// Completes a decided proposal: sends each batch's answers to the node that submitted it, then proposes
+    /// the queued batches.
     fn complete_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index_mut(key_index) else { return };
         let Some(Proposal { batches, ballot, phase, .. }) = state.proposal.take() else { return };
@@ -385,7 +391,8 @@ impl CasPaxos {
         }
     }
 
-    /// Handles a refusal. If a majority is no longer possible, retries with a greater ballot after a random backoff.
+    /// Handles a refusal.
+    /// If a majority is no longer possible, retries with a greater ballot after a random backoff.
     fn handle_refusal(
         &mut self,
         key_index: usize,

@@ -1,10 +1,12 @@
-//! Replicated counters without coordination: each node counts in its own slot, and replicas merge a slot by taking the maximum.
+//! Replicated counters without coordination: each node counts in its own slot, and replicas merge a slot by
+//! taking the maximum.
 //!
-//! This is the state-based PN-counter of Shapiro et al., "A comprehensive study of convergent and commutative replicated data types"
-//! (2011). The module also implements the G-counter, which accepts no decrements. A node sends each changed slot to `fanout` peers, which
-//! forward it, but never back to the sender. Periodically a node and a random peer compare hashes of all their slots; if the hashes
-//! differ, each node sends the slots that the other one lacks. A node that loses its disk draws a new nonce and counts in a new slot,
-//! because other nodes may have a newer state of the old slot.
+//! This is the state-based PN-counter of Shapiro et al., "A comprehensive study of convergent and commutative
+//! replicated data types" (2011). The module also implements the G-counter, which accepts no decrements. A
+//! node sends each changed slot to `fanout` peers, which forward it, but never back to the sender.
+//! Periodically a node and a random peer compare hashes of all their slots; if the hashes differ, each node
+//! sends the slots that the other one lacks. A node that loses its disk draws a new nonce and counts in a new
+//! slot, because other nodes may have a newer state of the old slot.
 
 use std::marker::PhantomData;
 
@@ -211,7 +213,8 @@ impl<D: Deltas> Counter<D> {
         ctx.reply(call, Response::AddOk);
     }
 
-    /// Merges totals from a peer. If this changes the totals of the slot, emits an event and returns the new totals.
+    /// Merges totals from a peer.
+    /// If this changes the totals of the slot, emits an event and returns the new totals.
     fn merge_from_peer(&mut self, tally: Tally, ctx: &mut Context<'_, Self>) -> Option<Tally> {
         let merged = self.disk.tallies.merge(tally)?;
         ctx.emit(Event::Learned { slot: merged.slot, extent: merged.version() });

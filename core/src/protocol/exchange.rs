@@ -1,9 +1,9 @@
-//! Anti-entropy: two nodes compare their sets of values, and send each other the missing ones (Demers et al., "Epidemic algorithms for
-//! replicated database maintenance", 1987).
+//! Anti-entropy: two nodes compare their sets of values, and send each other the missing ones (Demers et al.,
+//! "Epidemic algorithms for replicated database maintenance", 1987).
 //!
-//! A value's fingerprint is a 53-bit hash of it. The nodes sort fingerprints into buckets, compare the sum of each bucket, and then compare the
-//! fingerprints in the buckets that differ. This module knows only the sets, and the event that reports a repaired value.
-//! Protocols choose the peer and the time of an exchange.
+//! A value's fingerprint is a 53-bit hash of it. The nodes sort fingerprints into buckets, compare the sum of
+//! each bucket, and then compare the fingerprints in the buckets that differ. This module knows only the
+//! sets, and the event that reports a repaired value. Protocols choose the peer and the time of an exchange.
 
 use serde::{Deserialize, Serialize};
 
@@ -34,7 +34,8 @@ pub struct Repair {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
-    /// The sums of the fingerprints of the sender's values, by bucket. A value is in the bucket `fingerprint % sums.len()`.
+    /// The sums of the fingerprints of the sender's values, by bucket.
+    /// A value is in the bucket `fingerprint % sums.len()`.
     Sums(Vec<u64>),
     /// Fingerprints in the buckets that differ.
     Differ(Differ),
@@ -48,7 +49,8 @@ impl Step {
         Step::Sums(bucket_sums(seen))
     }
 
-    /// Returns the reply to this message. Calls `on_value` with each value in the message and whether it was new.
+    /// Returns the reply to this message.
+    /// Calls `on_value` with each value in the message and whether it was new.
     pub(super) fn reply(self, seen: &mut ValueSet, mut on_value: impl FnMut(Value, bool)) -> Option<Step> {
         match self {
             Step::Sums(sums) => compare_sums(seen, &sums).map(Step::Differ),
@@ -69,13 +71,15 @@ pub(super) fn repair_event(value: Value, is_new: bool) -> Event {
     if is_new { Event::Repaired { value } } else { Event::Redundant { value } }
 }
 
-/// Returns a digest of the set: the sum of the fingerprints in each hash bucket, with about eight values per bucket.
+/// Returns a digest of the set: the sum of the fingerprints in each hash bucket, with about eight values per
+/// bucket.
 pub(super) fn bucket_sums(seen: &mut ValueSet) -> Vec<u64> {
     let bucket_count = (seen.len() as u64 / 8).next_power_of_two().clamp(1, MAX_DIGEST_BUCKETS);
     seen.bucket_sums(bucket_count)
 }
 
-/// Compares the sums of a peer with those of this node. Returns the fingerprints in the buckets that differ, if there are any.
+/// Compares the sums of a peer with those of this node.
+/// Returns the fingerprints in the buckets that differ, if there are any.
 pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> {
     if sums.is_empty() {
         return None;
@@ -86,8 +90,9 @@ pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> 
         return None;
     }
     let mut fingerprints = seen.fingerprints_in(bucket_count, &buckets);
-    // If there are too many fingerprints, drop whole buckets, because the peer would take an omitted fingerprint for a missing value.
-    // The bits of the sums serve as coin flips for which half to drop, so that it is not always the same buckets that are left out.
+    // If there are too many fingerprints, drop whole buckets, because the peer would take an omitted
+    // fingerprint for a missing value. The bits of the sums serve as coin flips for which half to drop, so
+    // that it is not always the same buckets that are left out.
     let mut random_bits = sums.iter().fold(0, |bits, sum| bits ^ sum);
     while fingerprints.len() > MAX_FINGERPRINTS && buckets.len() > 1 {
         let half = buckets.len() / 2;
@@ -106,7 +111,8 @@ pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> 
 fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
     let mut indices = Vec::with_capacity(ours.len().min(16));
     for (offset, (ours, theirs)) in (0..).step_by(64).zip(ours.chunks(64).zip(theirs.chunks(64))) {
-        // Build a bit mask of the differences, because a branch for each comparison would often be mispredicted.
+        // Build a bit mask of the differences, because a branch for each comparison would often be
+        // mispredicted.
         let bits =
             ours.iter().zip(theirs).fold(0, |bits, (ours, theirs)| bits << 1 | u64::from(ours != theirs));
         // Align the mask so that its highest bit stands for the first element of the chunk.
@@ -120,7 +126,8 @@ fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
     indices
 }
 
-/// Compares a peer's fingerprints with `seen`. Returns the values that the peer lacks and the fingerprints that this node lacks.
+/// Compares a peer's fingerprints with `seen`.
+/// Returns the values that the peer lacks and the fingerprints that this node lacks.
 pub(super) fn compare_fingerprints(
     seen: &mut ValueSet,
     Differ { of: bucket_count, buckets, have: peer_fingerprints }: Differ,
@@ -139,7 +146,8 @@ pub(super) fn requested_values(seen: &mut ValueSet, fingerprints: &[u64]) -> Opt
     bounded_repair(seen.values_with_fingerprints(fingerprints), Vec::new())
 }
 
-/// Returns a repair that carries at most `MAX_REPAIR_BYTES` of `values` and asks for the fingerprints in `requested`, or `None` if both are empty.
+/// Returns a repair that carries at most `MAX_REPAIR_BYTES` of `values` and asks for the fingerprints in
+/// `requested`, or `None` if both are empty.
 fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair> {
     let mut bytes = 0;
     values.retain(|value| {
@@ -153,10 +161,12 @@ fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair>
 /// Maximum number of buckets in a digest.
 const MAX_DIGEST_BUCKETS: u64 = 1_024;
 
-/// Maximum total bytes of the values in one repair, unless a single value is larger. The other values are sent in a later exchange.
+/// Maximum total bytes of the values in one repair, unless a single value is larger.
+/// The other values are sent in a later exchange.
 const MAX_REPAIR_BYTES: usize = 1 << 20;
 
-/// Maximum number of fingerprints in a message. Buckets and fingerprints that do not fit are sent in a later exchange.
+/// Maximum number of fingerprints in a message.
+/// Buckets and fingerprints that do not fit are sent in a later exchange.
 const MAX_FINGERPRINTS: usize = 50_000;
 
 #[cfg(test)]

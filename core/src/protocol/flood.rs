@@ -1,19 +1,22 @@
-//! Flood: a node sends each new value to all neighbours except the one it came from, and repeats it until they acknowledge it.
+//! Flood: a node sends each new value to all neighbours except the one it came from, and repeats it until
+//! they acknowledge it.
 //!
-//! If `retry` is null, the flood is unreliable: there are no acknowledgements and no retransmissions, and lost messages stay lost.
-//! Otherwise each Tell (a message with values) has sequence numbers, and the sender repeats it until an Ack names them. A node writes
-//! values to disk before it sends the Ack. So a crash of the receiver loses nothing: a value is on its disk, or the sender
-//! still retransmits it.
+//! If `retry` is null, the flood is unreliable: there are no acknowledgements and no retransmissions, and
+//! lost messages stay lost. Otherwise each Tell (a message with values) has sequence numbers, and the sender
+//! repeats it until an Ack names them. A node writes values to disk before it sends the Ack. So a crash of
+//! the receiver loses nothing: a value is on its disk, or the sender still retransmits it.
 //!
 //! Three faults need more than that:
-//! - *The sender crashes* and forgets which values are unacknowledged. A node that restarts with values on disk sends all of them to all
-//!   neighbours.
-//! - *A disk is lost* with acknowledged values. A node that starts with a blank disk after time zero sends Hello to each neighbour until
-//!   that neighbour replies with Welcome. A neighbour that receives a Hello resends all its values. This recovery is recorded on disk,
-//!   so it continues after a crash. On stdio, a killed process loses its disk, so each process sends Hello at its start.
-//! - *Messages from before the loss of a disk arrive late.* Hello invalidates the sequence numbers of earlier messages, so a late Ack for
-//!   them is ignored. A Welcome names the disk that sent the Hello, so a late Welcome for an earlier disk is ignored, too. A Tell from an
-//!   old disk does not prove that the sender still has the values, so the receiver also sends new values back to the sender.
+//! - *The sender crashes* and forgets which values are unacknowledged.
+//!   A node that restarts with values on disk sends all of them to all neighbours.
+//! - *A disk is lost* with acknowledged values. A node that starts with a blank disk after time zero sends
+//!   Hello to each neighbour until that neighbour replies with Welcome. A neighbour that receives a Hello
+//!   resends all its values. This recovery is recorded on disk, so it continues after a crash. On stdio, a
+//!   killed process loses its disk, so each process sends Hello at its start.
+//! - *Messages from before the loss of a disk arrive late.* Hello invalidates the sequence numbers of earlier
+//!   messages, so a late Ack for them is ignored. A Welcome names the disk that sent the Hello, so a late
+//!   Welcome for an earlier disk is ignored, too. A Tell from an old disk does not prove that the sender
+//!   still has the values, so the receiver also sends new values back to the sender.
 //!
 //! A node keeps values for retransmission only as long as an acknowledgement is missing.
 
@@ -52,10 +55,12 @@ pub use self::InlineList as Few;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// Time to wait for an acknowledgement before sending again; null for no acknowledgements and no retransmissions.
+    /// Time to wait for an acknowledgement before sending again; null for no acknowledgements and no
+    /// retransmissions.
     #[serde(deserialize_with = "period")]
     pub retry: Option<Span>,
-    /// How long a node collects new values before it sends them to each neighbour in one message; null or 0s to send at once.
+    /// How long a node collects new values before it sends them to each neighbour in one message; null or 0s
+    /// to send at once.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<Span>")]
     pub batch: Span,
@@ -95,7 +100,8 @@ pub struct Flood {
     retry: Option<Span>,
     overlay: Overlay,
     without: Option<Safeguard>,
-    /// The neighbours that `overlay` gives this node. Empty if the scenario's topology applies instead, or if this node is a star's hub.
+    /// The neighbours that `overlay` gives this node.
+    /// Empty if the scenario's topology applies instead, or if this node is a star's hub.
     overlay_peers: Vec<NodeId>,
     durable: Durable,
     /// Values for the next flush, each with the neighbour that sent it. The flush skips that neighbour.
@@ -164,7 +170,8 @@ impl Node for Flood {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Flood>) {
         match message {
             Message::Tell { messages: values, receipt } => {
-                // Values are normally not sent back to their sender. But a sender that has lost its disk since sending no longer has them.
+                // Values are normally not sent back to their sender.
+                // But a sender that has lost its disk since sending no longer has them.
                 let is_stale = |receipt: &Receipt| !self.durable.is_current_disk(from, receipt.disk);
                 let doubts_old_disks = self.without != Some(Safeguard::DoubtOldDisks);
                 let sender_has_values = !(doubts_old_disks && receipt.as_ref().is_some_and(is_stale));
@@ -193,7 +200,8 @@ impl Node for Flood {
         }
     }
 
-    /// Stops retransmitting to former neighbours, and sends the current ones all values and any pending Hello. Only if `retry` is set.
+    /// Stops retransmitting to former neighbours, and sends the current ones all values and any pending
+    /// Hello. Only if `retry` is set.
     fn on_topology(&mut self, ctx: &mut Context<'_, Flood>) {
         if self.retry.is_none() || self.overlay != Overlay::Given {
             return;
@@ -228,7 +236,8 @@ impl Flood {
         }
     }
 
-    /// Stores a value, and queues it for all neighbours but `except`. Returns `false` if the value is already known.
+    /// Stores a value, and queues it for all neighbours but `except`.
+    /// Returns `false` if the value is already known.
     fn store_and_queue(
         &mut self,
         Told { message: value, hops }: Told,
@@ -298,7 +307,8 @@ impl Flood {
         self.durable.values.iter().map(|value| Told { message: value.clone(), hops: None })
     }
 
-    /// Sends values in one message. If `retry` is set, gives it a sequence number and keeps a copy for retransmission.
+    /// Sends values in one message.
+    /// If `retry` is set, gives it a sequence number and keeps a copy for retransmission.
     fn send_values(&mut self, peer: NodeId, values: InlineList<Told>, ctx: &mut Context<'_, Flood>) {
         self.tells_sent += 1;
         let receipt = self.retry.map(|retry| {
@@ -317,7 +327,8 @@ impl Flood {
 
 /// Acknowledgements and retransmissions.
 impl Flood {
-    /// Handles an Ack. Stops the retry timer once the peer has acknowledged all messages. Unknown sequence numbers are ignored.
+    /// Handles an Ack. Stops the retry timer once the peer has acknowledged all messages.
+    /// Unknown sequence numbers are ignored.
     fn handle_ack(&mut self, from: NodeId, seqs: &[u64], ctx: &mut Context<'_, Flood>) {
         if self.unacked.acknowledge(from, seqs) == AckOutcome::Emptied {
             ctx.cancel_timer(Timer::Retry(from));
@@ -326,7 +337,8 @@ impl Flood {
 
     /// Retransmits unacknowledged messages to `peer`, merged into as few messages as possible.
     ///
-    /// Includes all messages older than half of `retry`, to merge more of them. They keep their sequence numbers, so a late Ack counts.
+    /// Includes all messages older than half of `retry`, to merge more of them.
+    /// They keep their sequence numbers, so a late Ack counts.
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
         let in_flight = self.unacked.queue_for(peer);
@@ -334,7 +346,8 @@ impl Flood {
         let min_age = Span::from_nanos(retry.as_nanos() / 2);
         let mut merged: Vec<(Vec<u64>, Vec<Told>)> = Vec::new();
         let mut bytes_left = 0;
-        // A message with a timestamp in the future was sent before this node's clock was set back. Repeat it, too.
+        // A message with a timestamp in the future was sent before this node's clock was set back.
+        // Repeat it, too.
         let is_due = |sent_at: Time| sent_at > now || sent_at + min_age <= now;
         for unacked in in_flight.iter_mut().filter(|unacked| is_due(unacked.sent_at)) {
             unacked.sent_at = now;
@@ -362,9 +375,11 @@ impl Flood {
 
 /// Recovery after a restart.
 impl Flood {
-    /// Starts recovery: resends all stored values, and requests the neighbours' values if this node may have lost its disk.
+    /// Starts recovery: resends all stored values, and requests the neighbours' values if this node may have
+    /// lost its disk.
     fn start_recovery(&mut self, ctx: &mut Context<'_, Flood>) {
-        // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would round larger numbers.
+        // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would
+        // round larger numbers.
         let (nonce, first_seq) = (ctx.rng().next_word() >> 11, ctx.rng().next_word() >> 12);
         self.next_seq = first_seq;
         self.durable.disk = match self.durable.disk {
@@ -401,7 +416,8 @@ impl Flood {
         self.needs_all_values.insert(peer);
     }
 
-    /// Sends Hello, which requests all values, to each neighbour that has not yet replied. Ends the recovery if all have replied.
+    /// Sends Hello, which requests all values, to each neighbour that has not yet replied.
+    /// Ends the recovery if all have replied.
     fn send_hellos(&mut self, ctx: &mut Context<'_, Flood>) {
         let (Some(retry), Disk::Recovering(disk)) = (self.retry, self.durable.disk) else { return };
         let silent_peers =
@@ -415,7 +431,8 @@ impl Flood {
         self.awaiting_welcome = Some(silent_peers);
     }
 
-    /// Replies to a Hello with Welcome, and resends all values unless the Hello is a duplicate. `disk` is the nonce of the peer's blank disk.
+    /// Replies to a Hello with Welcome, and resends all values unless the Hello is a duplicate.
+    /// `disk` is the nonce of the peer's blank disk.
     fn handle_hello(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         ctx.send(from, Message::Welcome { disk });
         let is_duplicate = self.durable.peer_disks.insert(from, disk) == Some(disk);
@@ -426,7 +443,8 @@ impl Flood {
         }
     }
 
-    /// Handles the acknowledgement of a Hello. Recovery from the disk loss is complete once all neighbours have acknowledged.
+    /// Handles the acknowledgement of a Hello.
+    /// Recovery from the disk loss is complete once all neighbours have acknowledged.
     fn handle_welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         let Disk::Recovering(own_disk) = self.durable.disk else { return };
         let Some(silent_peers) = &mut self.awaiting_welcome else { return };

@@ -1,4 +1,5 @@
-//! Gossip: a node sends each new value to a few random peers, which do the same. A periodic exchange repairs lost messages.
+//! Gossip: a node sends each new value to a few random peers, which do the same.
+//! A periodic exchange repairs lost messages.
 //!
 //! The module `rumors` implements the gossip and the exchange.
 

@@ -1,8 +1,9 @@
-//! GossipSub, the broadcast protocol of libp2p (github.com/libp2p/specs, pubsub/gossipsub, versions 1.0 to 1.2), with one topic to which all
-//! nodes subscribe.
+//! GossipSub, the broadcast protocol of libp2p (github.com/libp2p/specs, pubsub/gossipsub, versions 1.0 to
+//! 1.2), with one topic to which all nodes subscribe.
 //!
-//! A node forwards each new value to its mesh, a few of its neighbours. At each heartbeat it announces recent values to other neighbours,
-//! which request those that they lack. All nodes are honest, so there are no peer scores. `docs/guides/gossipsub.md` has the rules.
+//! A node forwards each new value to its mesh, a few of its neighbours. At each heartbeat it announces recent
+//! values to other neighbours, which request those that they lack. All nodes are honest, so there are no peer
+//! scores. `docs/guides/gossipsub.md` has the rules.
 
 use serde::{Deserialize, Serialize};
 
@@ -216,7 +217,8 @@ impl GossipSub {
         }
     }
 
-    /// Handles a copy of a value. If the value is new, tells the mesh to send no further copies, and starts validating the value.
+    /// Handles a copy of a value.
+    /// If the value is new, tells the mesh to send no further copies, and starts validating the value.
     fn receive(&mut self, from: NodeId, value: Value, hops: u32, route: Route, ctx: &mut Ctx<'_>) {
         let (id, config) = (fingerprint(&value), ctx.config());
         self.cache.entry(id).add_holder(from);
@@ -266,7 +268,8 @@ impl GossipSub {
         });
     }
 
-    /// Requests the announced values that the node lacks. Like go-libp2p, it does so even if it has already asked another peer.
+    /// Requests the announced values that the node lacks.
+    /// Like go-libp2p, it does so even if it has already asked another peer.
     fn request_missing(&self, from: NodeId, mut ids: Vec<u64>, ctx: &mut Ctx<'_>) {
         ids.retain(|id| !self.has_received(*id));
         if !ids.is_empty() {

@@ -1,8 +1,9 @@
-//! Heartbeats that spread by gossip: each period, a node increments its counter and sends all counters that it knows to some random peers.
-//! A member whose counter does not increase for too long is removed.
+//! Heartbeats that spread by gossip: each period, a node increments its counter and sends all counters that
+//! it knows to some random peers. A member whose counter does not increase for too long is removed.
 //!
-//! "Too long" is a fixed time, or follows from how regularly the heartbeats of this member have arrived (van Renesse, Minsky and Hayden, "A
-//! gossip-style failure detection service", 1998; Hayashibara et al., "The φ accrual failure detector", 2004).
+//! "Too long" is a fixed time, or follows from how regularly the heartbeats of this member have arrived (van
+//! Renesse, Minsky and Hayden, "A gossip-style failure detection service", 1998; Hayashibara et al., "The φ
+//! accrual failure detector", 2004).
 
 use std::collections::BTreeSet;
 
@@ -29,16 +30,17 @@ pub struct Config {
     pub period: Span,
     /// Number of peers that get the counters in each period.
     pub fanout: u32,
-    /// A member is removed if its counter stands still for this long; null for never. With `phi` it counts only until five heartbeats of
-    /// the member have arrived.
+    /// A member is removed if its counter stands still for this long; null for never.
+    /// With `phi` it counts only until five heartbeats of the member have arrived.
     #[serde(deserialize_with = "delay_or_never", serialize_with = "never_as_null")]
     #[schemars(with = "Option<Span>")]
     pub timeout: Span,
-    /// A member is removed if the probability that its heartbeat is only late falls below 10 to the power of -phi. Without this key, the
-    /// fixed `timeout` counts.
+    /// A member is removed if the probability that its heartbeat is only late falls below 10 to the power of
+    /// -phi. Without this key, the fixed `timeout` counts.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "deserialize_phi")]
     pub phi: Option<Rate>,
-    /// The distribution that `phi` assumes for the intervals between heartbeats. Without this key, a normal one.
+    /// The distribution that `phi` assumes for the intervals between heartbeats.
+    /// Without this key, a normal one.
     #[serde(skip_serializing_if = "IntervalModel::is_normal")]
     pub phi_for: IntervalModel,
 }
@@ -47,7 +49,8 @@ pub struct Config {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum IntervalModel {
-    /// A normal distribution, as in the paper on the φ detector. With regular heartbeats, φ rises steeply once one is late.
+    /// A normal distribution, as in the paper on the φ detector.
+    /// With regular heartbeats, φ rises steeply once one is late.
     #[default]
     Normal,
     /// An exponential distribution, as in Cassandra. A member is removed after phi times 2.3 mean intervals.
@@ -95,7 +98,8 @@ pub enum Message {
 /// The state that survives a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
-    /// Upper bound of the heartbeat counters used so far. A restarted node continues above it, so not every heartbeat needs a write.
+    /// Upper bound of the heartbeat counters used so far.
+    /// A restarted node continues above it, so not every heartbeat needs a write.
     reserved: u64,
     has_left: bool,
 }
@@ -132,7 +136,8 @@ impl Node for Heartbeat {
     type Durable = Disk;
 
     fn start(config: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
-        // Continue above all counter values that earlier incarnations may have used, and reserve the next block.
+        // Continue above all counter values that earlier incarnations may have used, and reserve the next
+        // block.
         let counter = disk.reserved.saturating_add(1);
         let disk = Disk { reserved: disk.reserved.saturating_add(COUNTERS_PER_WRITE), ..disk };
         let new_peer = |id| MonitoredPeer {
@@ -179,7 +184,8 @@ impl Node for Heartbeat {
         let (me, now) = (ctx.me(), ctx.now());
         for (node, counter) in (0..).map(NodeId).zip(counters).take(self.peers.len()) {
             if node == me {
-                // If this node has lost its disk, its peers know a higher counter for it. Continue from there.
+                // If this node has lost its disk, its peers know a higher counter for it.
+                // Continue from there.
                 self.counter = self.counter.max(counter);
                 continue;
             }
@@ -207,7 +213,8 @@ impl Node for Heartbeat {
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
         let (me, now, config) = (ctx.me(), ctx.now(), ctx.config());
         self.counter = self.counter.saturating_add(1);
-        // Reserve more counters on disk before they run out, so that no counter is used again after a restart.
+        // Reserve more counters on disk before they run out, so that no counter is used again after a
+        // restart.
         if self.counter.saturating_add(1) >= self.disk.reserved {
             self.disk.reserved = self.counter.saturating_add(COUNTERS_PER_WRITE);
         }
@@ -247,7 +254,8 @@ impl Node for Heartbeat {
 }
 
 impl Heartbeat {
-    /// Simulates `count` normally distributed heartbeat intervals, and returns the share of false alarms for φ = 1, 2 and 3.
+    /// Simulates `count` normally distributed heartbeat intervals, and returns the share of false alarms for
+    /// φ = 1, 2 and 3.
     #[doc(hidden)]
     pub fn wrong_alarms_of_phi(count: u32) -> [f64; 3] {
         arrivals::false_alarm_rates(count)

@@ -1,4 +1,5 @@
-//! Settings that several protocols share, and functions that start periodic timers and anti-entropy exchanges.
+//! Settings that several protocols share, and functions that start periodic timers and anti-entropy
+//! exchanges.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
@@ -46,7 +47,8 @@ pub(super) fn delay_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Resu
     Ok(optional_span(deserializer)?.unwrap_or(Span::FOREVER))
 }
 
-/// Deserializes the interval of a repeated action. Null means never, and becomes [`Span::FOREVER`]. Rejects zero.
+/// Deserializes the interval of a repeated action. Null means never, and becomes [`Span::FOREVER`].
+/// Rejects zero.
 pub(super) fn interval_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
     Ok(period(deserializer)?.unwrap_or(Span::FOREVER))
 }
@@ -85,7 +87,8 @@ pub enum Timer {
 
 /// Sets a periodic timer for the first time, unless `period` is `None`.
 ///
-/// The delay is a random part of the period, so that the timers of nodes that start together do not all fire at the same time.
+/// The delay is a random part of the period, so that the timers of nodes that start together do not all fire
+/// at the same time.
 pub(super) fn set_timer_with_jitter<N: Node>(
     timer: N::Timer,
     period: Option<Span>,
@@ -97,7 +100,8 @@ pub(super) fn set_timer_with_jitter<N: Node>(
     }
 }
 
-/// Starts an anti-entropy exchange by sending `message` to one random peer. Sets `timer` for the next exchange, unless `period` is `None`.
+/// Starts an anti-entropy exchange by sending `message` to one random peer.
+/// Sets `timer` for the next exchange, unless `period` is `None`.
 pub(super) fn start_exchange<N: Node>(
     message: N::Message,
     timer: N::Timer,

@@ -1,13 +1,15 @@
-//! Counters stored in seq-kv: each node has one key for the sum of its own adds, and a read adds up the sums of all nodes.
+//! Counters stored in seq-kv: each node has one key for the sum of its own adds, and a read adds up the sums
+//! of all nodes.
 //!
-//! seq-kv is only sequentially consistent: a client may read stale states until it writes a state that never existed before. So a node
-//! updates its own sum before it reads the others, and a version number makes that update a new state even if the sum stays the same.
+//! seq-kv is only sequentially consistent: a client may read stale states until it writes a state that never
+//! existed before. So a node updates its own sum before it reads the others, and a version number makes that
+//! update a new state even if the sum stays the same.
 //!
-//! The update is a compare-and-swap, because an update from before a restart may still be in flight. If the compare-and-swap fails, the
-//! node rereads its stored sum and tries again.
+//! The update is a compare-and-swap, because an update from before a restart may still be in flight.
+//! If the compare-and-swap fails, the node rereads its stored sum and tries again.
 //!
-//! Nodes store nothing themselves and never send messages to each other, so partitions and lost disks do no harm. For this reason nodes
-//! emit no events, and the judge counts every lost acknowledged add as a failure.
+//! Nodes store nothing themselves and never send messages to each other, so partitions and lost disks do no
+//! harm. For this reason nodes emit no events, and the judge counts every lost acknowledged add as a failure.
 
 use std::marker::PhantomData;
 use std::mem;
@@ -54,7 +56,8 @@ struct SumFetch {
 const UPDATE: u64 = 0;
 /// Id of the service request that rereads this node's own sum after a failed compare-and-swap.
 const READ_OWN_SUM: u64 = 1;
-/// Request id of the first fetch of the other nodes' sums. Each later fetch takes the next id for all of its requests.
+/// Request id of the first fetch of the other nodes' sums.
+/// Each later fetch takes the next id for all of its requests.
 const FIRST_FETCH: u64 = 2;
 
 /// A node that counts in seq-kv. `D` defines which deltas it accepts.
@@ -168,7 +171,8 @@ impl<D: Deltas> KvCounter<D> {
         }
     }
 
-    /// Acknowledges the adds of the completed update. Then fetches the other nodes' sums for its reads; these sums are now up to date.
+    /// Acknowledges the adds of the completed update.
+    /// Then fetches the other nodes' sums for its reads; these sums are now up to date.
     fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
         self.own_sum = self.updated_sum();
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
@@ -199,7 +203,8 @@ impl<D: Deltas> KvCounter<D> {
         self.try_finish_fetch(id, ctx);
     }
 
-    /// Adds one node's sum to the fetch with this id. If the sum could not be read, rejects all reads that wait for the fetch.
+    /// Adds one node's sum to the fetch with this id.
+    /// If the sum could not be read, rejects all reads that wait for the fetch.
     fn add_fetched_sum(&mut self, id: u64, stored: Result<NodeSum, Rejection>, ctx: &mut Context<'_, Self>) {
         match (stored, self.fetches.get_mut(&id)) {
             (Ok(stored), Some(fetch)) => {
@@ -281,7 +286,8 @@ mod tests {
             answer.expect("seq-kv answers every request")
         }
 
-        /// Sends a request to a node and answers all its service requests. Returns the node's replies to clients.
+        /// Sends a request to a node and answers all its service requests.
+        /// Returns the node's replies to clients.
         fn request(&mut self, node: usize, request: Request) -> Vec<Response> {
             let effects = self.nodes[node].request(request);
             self.settle(node, effects)

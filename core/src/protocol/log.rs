@@ -1,11 +1,13 @@
 //! Replicated logs, stored in `lin-kv` with one value for each key. Nodes do not communicate with each other.
 //!
-//! The value of a key is its whole log with the committed offset. Nodes change it by compare-and-set. Client requests that arrive during a
-//! change wait, and are then written together. If another node changed the log first, this node reads it and retries. So each offset is
-//! assigned once, and acknowledged messages survive any crash.
+//! The value of a key is its whole log with the committed offset. Nodes change it by compare-and-set. Client
+//! requests that arrive during a change wait, and are then written together. If another node changed the log
+//! first, this node reads it and retries. So each offset is assigned once, and acknowledged messages survive
+//! any crash.
 //!
-//! A poll reads each requested log. Nodes store nothing on disk. Partitions do no harm, because they never cut a node off from a service.
-//! Each append rewrites the whole log, so logs should be short; by default the workload puts at most 16 messages in one, as Maelstrom does.
+//! A poll reads each requested log. Nodes store nothing on disk. Partitions do no harm, because they never
+//! cut a node off from a service. Each append rewrites the whole log, so logs should be short; by default the
+//! workload puts at most 16 messages in one, as Maelstrom does.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +25,8 @@ pub use super::unique_ids::{Message, Timer};
 /// A node that serves logs.
 #[derive(Debug, Default)]
 pub struct Log {
-    /// The logs that this node's clients have used. A log's index here is also the id of its requests to `lin-kv`.
+    /// The logs that this node's clients have used.
+    /// A log's index here is also the id of its requests to `lin-kv`.
     topics: IndexMap<Value, Topic>,
     /// Client requests in progress, by id.
     requests: IndexMap<u64, LogRequest>,
@@ -43,7 +46,8 @@ struct LogRequest {
 #[derive(Debug, Default)]
 struct Topic {
     log: StoredLog,
-    /// The value last seen in `lin-kv`, which the next compare-and-set expects. `None` if the key does not exist.
+    /// The value last seen in `lin-kv`, which the next compare-and-set expects.
+    /// `None` if the key does not exist.
     stored: Option<Value>,
     /// Whether another node may have changed the log since it was read.
     is_stale: bool,
@@ -74,7 +78,8 @@ enum LogKvRequest {
     #[default]
     None,
     Read,
-    /// A compare-and-set that stores `log`, serialized as `value`. It completes the first `op_count` waiting operations.
+    /// A compare-and-set that stores `log`, serialized as `value`.
+    /// It completes the first `op_count` waiting operations.
     Cas {
         log: StoredLog,
         value: Value,
@@ -176,7 +181,8 @@ impl Log {
             topic.in_flight = LogKvRequest::Read;
             Ask::Read { key: key.clone() }
         } else if let Ok(to) = Value::from_serialize(&log) {
-            // To create the key, compare with 0: a stored log is never a number, so this fails if another node has created the log.
+            // To create the key, compare with 0: a stored log is never a number, so this fails if another
+            // node has created the log.
             let from = topic.stored.clone().unwrap_or(Value::from(0));
             topic.in_flight = LogKvRequest::Cas { log, value: to.clone(), op_count: topic.waiting.len() };
             Ask::Cas { key: key.clone(), from, to, create: topic.stored.is_none() }
@@ -197,7 +203,8 @@ impl Log {
         self.send_next_kv_request(index, ctx);
     }
 
-    /// Replies to a client request whose operations are all complete. `offset` is where a `Send` was appended; other requests ignore it.
+    /// Replies to a client request whose operations are all complete.
+    /// `offset` is where a `Send` was appended; other requests ignore it.
     fn reply(&mut self, id: u64, offset: i64, ctx: &mut Context<'_, Log>) {
         let LogRequest { request, call, .. } =
             self.requests.swap_remove(&id).expect("each client request is answered only once");
@@ -230,7 +237,8 @@ impl Log {
 }
 
 impl Topic {
-    /// Handles a reply of `lin-kv`. Returns the operations that it completes, each as (client request id, offset of an appended message).
+    /// Handles a reply of `lin-kv`.
+    /// Returns the operations that it completes, each as (client request id, offset of an appended message).
     fn handle_answer(&mut self, answer: Result<Answer, Rejection>) -> Vec<(u64, i64)> {
         match (std::mem::take(&mut self.in_flight), answer) {
             (LogKvRequest::Cas { log, value, op_count }, Ok(Answer::Swapped)) => {
@@ -254,7 +262,8 @@ impl Topic {
             }
         }
         self.is_stale = false;
-        // Operations that would not change the fresh log are complete. They append nothing, so their offset is unused.
+        // Operations that would not change the fresh log are complete.
+        // They append nothing, so their offset is unused.
         let log = &self.log;
         self.waiting.extract_if(.., |(_, op)| log.is_unchanged_by(op)).map(|(id, _)| (id, 0)).collect()
     }

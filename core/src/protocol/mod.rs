@@ -61,7 +61,8 @@ pub struct CompiledProtocol {
     pub serve: fn(&Document, u64) -> Result<Stdio, ScenarioError>,
 }
 
-/// Instantiates the generic code for node type `N`. It is compiled as part of the calling crate, with that crate's optimisation level.
+/// Instantiates the generic code for node type `N`.
+/// It is compiled as part of the calling crate, with that crate's optimisation level.
 #[doc(hidden)]
 pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> CompiledProtocol {
     CompiledProtocol { protocol: of::<N>(), schemas: settings_schemas::<N>, serve: serve::<N> }
@@ -97,8 +98,8 @@ pub struct SettingsSchemas {
     pub workload: Schema,
 }
 
-/// Returns the schemas of a protocol's settings and of its workload's settings. They are inline instead of named definitions, because two
-/// protocols may have settings types of the same name.
+/// Returns the schemas of a protocol's settings and of its workload's settings. They are inline instead of
+/// named definitions, because two protocols may have settings types of the same name.
 fn settings_schemas<N>(generator: &mut SchemaGenerator) -> SettingsSchemas
 where
     N: Node<Workload: Workload, Config: JsonSchema>,
@@ -112,7 +113,8 @@ where
     SettingsSchemas { protocol, workload }
 }
 
-/// Creates a stdio host for a node with the settings in the document. Warns about settings that the node does not use as written.
+/// Creates a stdio host for a node with the settings in the document.
+/// Warns about settings that the node does not use as written.
 #[expect(clippy::print_stderr, reason = "stderr is the log of a served node")]
 fn serve<N: Node>(settings: &Document, seed: u64) -> Result<Stdio, ScenarioError> {
     let config = settings.root().read().map_err(|error| settings.locate_error(error))?;

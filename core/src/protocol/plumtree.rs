@@ -1,12 +1,14 @@
-//! Plumtree: broadcast along a spanning tree, which the messages build and repair (Leitão, Pereira and Rodrigues, "Epidemic broadcast
-//! trees", 2007).
+//! Plumtree: broadcast along a spanning tree, which the messages build and repair (Leitão, Pereira and
+//! Rodrigues, "Epidemic broadcast trees", 2007).
 //!
-//! A node sends new values to its eager neighbours, and only announces them to its lazy neighbours. A node that receives a value a second time
-//! prunes the link: the sender becomes a lazy neighbour. A node that receives only announcements of a value grafts a link: it asks for the value,
-//! and the sender becomes an eager neighbour. So the eager links form a tree.
+//! A node sends new values to its eager neighbours, and only announces them to its lazy neighbours. A node
+//! that receives a value a second time prunes the link: the sender becomes a lazy neighbour. A node that
+//! receives only announcements of a value grafts a link: it asks for the value, and the sender becomes an
+//! eager neighbour. So the eager links form a tree.
 //!
-//! The neighbours are those of the topology, or of [HyParView](view). The paper relies on reliable connections. Here messages can be lost, and
-//! disks too, so nodes also compare their values with random peers from time to time, as [`gossip`](super::gossip) does.
+//! The neighbours are those of the topology, or of [HyParView](view). The paper relies on reliable
+//! connections. Here messages can be lost, and disks too, so nodes also compare their values with random
+//! peers from time to time, as [`gossip`](super::gossip) does.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -107,10 +109,12 @@ pub struct Plumtree {
     eager: BTreeSet<NodeId>,
     /// Neighbours that get only announcements.
     lazy: BTreeSet<NodeId>,
-    /// For each value that was announced but has not arrived, by fingerprint: its announcements as (sender, hop count), oldest first.
+    /// For each value that was announced but has not arrived, by fingerprint: its announcements as (sender,
+    /// hop count), oldest first.
     missing: IndexMap<u64, VecDeque<(NodeId, u32)>>,
     view: PartialView,
-    /// Fingerprints of values that anti-entropy has delivered, but the tree has not yet. Their next copy must not prune its link.
+    /// Fingerprints of values that anti-entropy has delivered, but the tree has not yet.
+    /// Their next copy must not prune its link.
     repaired_early: IndexSet<u64>,
 }
 
@@ -231,7 +235,8 @@ impl Node for Plumtree {
 }
 
 impl Plumtree {
-    /// Handles a pushed value. The link over which a value arrives first joins the tree; a link that brings a duplicate is pruned.
+    /// Handles a pushed value.
+    /// The link over which a value arrives first joins the tree; a link that brings a duplicate is pruned.
     fn handle_gossip(&mut self, from: NodeId, value: Value, hops: u32, ctx: &mut Context<'_, Self>) {
         let (_, is_new) = self.seen.insert_cloned(&value);
         if is_new {
@@ -278,7 +283,8 @@ impl Plumtree {
         }
     }
 
-    /// Applies the pending changes of HyParView's active view to the tree. New neighbours are eager, as in the paper.
+    /// Applies the pending changes of HyParView's active view to the tree.
+    /// New neighbours are eager, as in the paper.
     fn apply_neighbour_changes(&mut self) {
         for change in self.view.changes.drain(..) {
             match change {

@@ -1,10 +1,13 @@
-//! Push and pull: in each period a node calls a random peer, and both send each other their hot rumours (recently received values).
+//! Push and pull: in each period a node calls a random peer, and both send each other their hot rumours
+//! (recently received values).
 //!
-//! A node cannot know when all others have a value. It uses the median counter of Karp, Schindelhauer, Shenker and Vöcking ("Randomized
-//! rumor spreading", 2000). Each node keeps a level for each value, and raises it if most partners of a period have at least the same level.
-//! Once the level exceeds `levels`, the node sends the value for `levels` more periods. So a value takes about n log log n transmissions.
+//! A node cannot know when all others have a value. It uses the median counter of Karp, Schindelhauer,
+//! Shenker and Vöcking ("Randomized rumor spreading", 2000). Each node keeps a level for each value, and
+//! raises it if most partners of a period have at least the same level. Once the level exceeds `levels`, the
+//! node sends the value for `levels` more periods. So a value takes about n log log n transmissions.
 //!
-//! A few nodes can miss a value, in particular if messages are lost. An [exchange](super::exchange) from time to time repairs that.
+//! A few nodes can miss a value, in particular if messages are lost.
+//! An [exchange](super::exchange) from time to time repairs that.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +47,8 @@ impl Default for Config {
 pub struct Rumour {
     /// The value.
     pub value: Value,
-    /// The sender's level for this value. It starts at 1 and rises as the value spreads; at a high level the sender stops spreading it.
+    /// The sender's level for this value.
+    /// It starts at 1 and rises as the value spreads; at a high level the sender stops spreading it.
     pub level: u32,
     /// Number of hops from the origin, including this message.
     pub hops: u32,
@@ -88,7 +92,8 @@ struct HotRumour {
     value: Value,
     hops: u32,
     level: u32,
-    /// Votes for raising `level` in this period: +1 for each peer at the same or a higher level, -1 for each peer at a lower one.
+    /// Votes for raising `level` in this period: +1 for each peer at the same or a higher level, -1 for each
+    /// peer at a lower one.
     votes: i64,
 }
 
@@ -136,7 +141,8 @@ impl Node for PushPull {
             Message::News { news: rumours, missed: new_to_peer } => {
                 let hot_at_peer: Vec<u64> = rumours.iter().map(|rumour| fingerprint(&rumour.value)).collect();
                 self.merge_rumours(rumours, ctx);
-                // A peer that lacked a value votes against raising its level. A peer that has stopped sending the value votes in favour.
+                // A peer that lacked a value votes against raising its level.
+                // A peer that has stopped sending the value votes in favour.
                 for (hash, rumour) in &mut self.hot_rumours {
                     if new_to_peer.contains(hash) {
                         rumour.votes -= 1;
@@ -159,7 +165,8 @@ impl Node for PushPull {
             Timer::Call => {
                 let max_level = ctx.config().levels;
                 self.hot_rumours.retain(|_, rumour| {
-                    // Above `max_level`, the level is a countdown: it rises in every period, until the value is dropped.
+                    // Above `max_level`, the level is a countdown: it rises in every period, until the value
+                    // is dropped.
                     if rumour.level > max_level || rumour.votes > 0 {
                         rumour.level = rumour.level.saturating_add(1);
                     }
@@ -208,7 +215,8 @@ impl PushPull {
         self.hot_rumours.values().cloned().map(to_wire).collect()
     }
 
-    /// Stores a peer's new rumours, and counts each known one as a vote on its level. Returns the fingerprints of the new ones.
+    /// Stores a peer's new rumours, and counts each known one as a vote on its level.
+    /// Returns the fingerprints of the new ones.
     fn merge_rumours(&mut self, rumours: Vec<Rumour>, ctx: &mut Context<'_, Self>) -> Vec<u64> {
         let max_level = ctx.config().levels;
         let mut new_fingerprints = Vec::new();
@@ -221,7 +229,8 @@ impl PushPull {
             ctx.emit(Event::Redundant { value });
             if let Some(rumour) = self.hot_rumours.get_mut(&hash) {
                 rumour.votes += if level >= rumour.level { 1 } else { -1 };
-                // A level above `max_level` counts down to dropping the value. If the peer has begun that countdown, begin it here, too.
+                // A level above `max_level` counts down to dropping the value.
+                // If the peer has begun that countdown, begin it here, too.
                 if level > max_level {
                     rumour.level = rumour.level.max(max_level.saturating_add(1));
                 }
@@ -238,7 +247,8 @@ mod tests {
     use crate::figure::Metric;
     use crate::workload::Verdict;
 
-    /// Returns the number of redundant transmissions for each node that a value reaches, and whether all nodes got all values.
+    /// Returns the number of redundant transmissions for each node that a value reaches, and whether all
+    /// nodes got all values.
     fn redundancy(nodes: u32, levels: u32) -> (f64, Verdict) {
         let config = Config { anti_entropy: None, levels, ..Config::default() };
         let mut cluster = Cluster::<PushPull>::new(nodes).config(&config).latency(ms(1)).start();

@@ -1,27 +1,33 @@
-//! Relay: a fault-tolerant broadcast that needs very few messages. A hub collects values and sends them to all nodes once a period.
+//! Relay: a fault-tolerant broadcast that needs very few messages.
+//! A hub collects values and sends them to all nodes once a period.
 //!
 //! Terms:
-//! - *Hub*: the node to which a *follower* sends its values. A node's hub is the lowest-numbered node that it does not suspect of being
-//!   down. If no such node has a lower number than its own, the node has no hub and is a *root*.
+//! - *Hub*: the node to which a *follower* sends its values. A node's hub is the lowest-numbered node that it
+//!   does not suspect of being down. If no such node has a lower number than its own, the node has no hub and
+//!   is a *root*.
 //! - *Flush*: once a period, a hub sends all new values to its followers.
-//! - *Stream*: the sequence of values that clients gave to one node. A node that loses its disk starts a new stream.
+//! - *Stream*: the sequence of values that clients gave to one node.
+//!   A node that loses its disk starts a new stream.
 //!
-//! A node stores a client's value and acknowledges it at once. It sends the value to its hub just before the hub's next flush, because an
-//! earlier message would not spread the value sooner. Nodes acknowledge values by reporting the length of each stream, usually as part of
-//! another message. Without faults, each node receives one message in a period and sends at most one.
+//! A node stores a client's value and acknowledges it at once. It sends the value to its hub just before the
+//! hub's next flush, because an earlier message would not spread the value sooner. Nodes acknowledge values
+//! by reporting the length of each stream, usually as part of another message. Without faults, each node
+//! receives one message in a period and sends at most one.
 //!
 //! These rules protect values from faults:
-//! - Values sent to the hub or to a follower must be acknowledged in time. If they are not, the node suspects the peer, and assumes that no
-//!   message to the peer has arrived.
-//! - If a peer reports values that a node lacks, the node sends it a query. The peer answers at once, with all values that the node lacks.
-//! - Only the answer to a query clears a suspicion. So a link that works in one direction only counts as broken.
+//! - Values sent to the hub or to a follower must be acknowledged in time.
+//!   If they are not, the node suspects the peer, and assumes that no message to the peer has arrived.
+//! - If a peer reports values that a node lacks, the node sends it a query.
+//!   The peer answers at once, with all values that the node lacks.
+//! - Only the answer to a query clears a suspicion.
+//!   So a link that works in one direction only counts as broken.
 //! - A hub always has a lower number than its followers, so there are no cycles.
-//! - If the hub is late to acknowledge values, the node also sends them to a third node. So the values survive even if two nodes lose their
-//!   disks, one after the other.
+//! - If the hub is late to acknowledge values, the node also sends them to a third node.
+//!   So the values survive even if two nodes lose their disks, one after the other.
 //!
-//! The modules: `stream`, `vector` and `disk` store values; `message` defines the messages; `peer` stores what is known of each peer;
-//! `incoming`, `outgoing` and `missing_values` receive, send and request values; `roles` chooses hubs and tracks suspected nodes;
-//! `schedule` decides when a node sends to its hub.
+//! The modules: `stream`, `vector` and `disk` store values; `message` defines the messages; `peer` stores
+//! what is known of each peer; `incoming`, `outgoing` and `missing_values` receive, send and request values;
+//! `roles` chooses hubs and tracks suspected nodes; `schedule` decides when a node sends to its hub.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -61,20 +67,22 @@ use vector::VersionVector;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// Time between two flushes of a hub, in which it sends all new values to the other nodes. A longer period needs fewer messages, but
-    /// values arrive later.
+    /// Time between two flushes of a hub, in which it sends all new values to the other nodes.
+    /// A longer period needs fewer messages, but values arrive later.
     #[serde(deserialize_with = "nonzero_period")]
     pub period: Span,
-    /// How long before a flush of the hub the values of other nodes should arrive at the hub. Null is the same as 0s.
+    /// How long before a flush of the hub the values of other nodes should arrive at the hub.
+    /// Null is the same as 0s.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<Span>")]
     pub margin: Span,
-    /// How long a node may delay an acknowledgement, so that another message to the same node can carry it; null or
-    /// 0s to send it at once.
+    /// How long a node may delay an acknowledgement, so that another message to the same node can carry it;
+    /// null or 0s to send it at once.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<Span>")]
     pub ack: Span,
-    /// How late an acknowledgement or an answer may be before the peer is suspected to be down; null for never.
+    /// How late an acknowledgement or an answer may be before the peer is suspected to be down; null for
+    /// never.
     #[serde(deserialize_with = "delay_or_never", serialize_with = "never_as_null")]
     #[schemars(with = "Option<Span>")]
     pub patience: Span,
@@ -101,16 +109,19 @@ fn nonzero_period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D:
     if period.is_zero() { Err(de::Error::custom(advice)) } else { Ok(period) }
 }
 
-/// A mechanism that preserves values through faults. Each can be switched off, to see which faults it protects against.
+/// A mechanism that preserves values through faults.
+/// Each can be switched off, to see which faults it protects against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "RelaySafeguard")]
 pub enum Safeguard {
     /// A node also sends its values to a third node if the hub does not acknowledge them in time.
     Entrust,
-    /// The answer to a query has all values that the querying node lacks, even values that were sent to it before.
+    /// The answer to a query has all values that the querying node lacks, even values that were sent to it
+    /// before.
     SendAgain,
-    /// If a message names a disk that its sender seems to have lost, the receiver queries the sender, in case the disk still exists.
+    /// If a message names a disk that its sender seems to have lost, the receiver queries the sender, in case
+    /// the disk still exists.
     AskAfterDisks,
 }
 
@@ -158,7 +169,8 @@ pub struct Relay {
     hops: ByStreamId<NonZeroU32>,
     /// The streams that this node forwards to its hub.
     forwarded: ByStreamId<()>,
-    /// For each stream, the number of values that a hub had when it flushed. These values have probably reached all nodes.
+    /// For each stream, the number of values that a hub had when it flushed.
+    /// These values have probably reached all nodes.
     disseminated: VersionVector,
     peers: BTreeMap<NodeId, RelayPeer>,
     /// The hub that this node follows; the node itself if it has no hub.
@@ -172,12 +184,13 @@ pub struct Relay {
     is_flush_throttled: bool,
     /// Time of this node's last flush.
     flushed_at: Time,
-    /// Time of the last extra flush for late values; such flushes are rate limited. Starts as the node's start time, so that no extra flush
-    /// happens while followers are still learning the hub's schedule.
+    /// Time of the last extra flush for late values; such flushes are rate limited. Starts as the node's
+    /// start time, so that no extra flush happens while followers are still learning the hub's schedule.
     followed_up_at: Time,
     /// The ongoing attempt to fetch missing values from a peer, if any.
     pull: Option<Pull>,
-    /// How long to wait for a message from the hub before querying it again. A root waits for a message from any node.
+    /// How long to wait for a message from the hub before querying it again.
+    /// A root waits for a message from any node.
     silence_timeout: Span,
     next_query_id: u64,
     broadcasts_received: u64,
@@ -193,7 +206,8 @@ impl Node for Relay {
     type Durable = Durable;
 
     fn start(config: &Config, mut durable: Durable, ctx: &mut Context<'_, Relay>) -> Relay {
-        // The nonce and all query ids stay below 2^53, because JSON readers that use floats would round larger numbers.
+        // The nonce and all query ids stay below 2^53, because JSON readers that use floats would round
+        // larger numbers.
         let (nonce, next_query_id) = (ctx.rng().next_word() >> 11, ctx.rng().next_word() >> 12);
         let disk = *durable.disk.get_or_insert(nonce);
         let mut node = Relay {
@@ -303,7 +317,8 @@ impl Node for Relay {
 }
 
 impl Relay {
-    /// Runs after every event: chooses the hub, flushes if a flush is due, and schedules new values for the hub.
+    /// Runs after every event: chooses the hub, flushes if a flush is due, and schedules new values for the
+    /// hub.
     fn reconcile(&mut self, ctx: &mut Context<'_, Relay>) {
         self.choose_hub(ctx);
         if self.needs_flush && !self.is_flush_throttled {

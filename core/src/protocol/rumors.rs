@@ -1,9 +1,10 @@
-//! A replicated set: a node sends each new value to a few random peers, which do the same, and a periodic exchange repairs lost messages.
-//! It knows nothing about clients.
+//! A replicated set: a node sends each new value to a few random peers, which do the same, and a periodic
+//! exchange repairs lost messages. It knows nothing about clients.
 //!
-//! New values spread by rumour mongering with push (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987): a node
-//! sends each value that is new to it once, to `fanout` distinct peers, but never back to the sender. An [exchange] with a random peer from time
-//! to time repairs the rest. Repaired values are not forwarded.
+//! New values spread by rumour mongering with push (Demers et al., "Epidemic algorithms for replicated
+//! database maintenance", 1987): a node sends each value that is new to it once, to `fanout` distinct peers,
+//! but never back to the sender. An [exchange] with a random peer from time to time repairs the rest.
+//! Repaired values are not forwarded.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,10 +24,12 @@ pub enum Message {
     Rumor {
         /// The value.
         message: Value,
-        /// Number of messages that have carried the value since a node got it from a client, including this one.
+        /// Number of messages that have carried the value since a node got it from a client, including this
+        /// one.
         hops: u32,
     },
-    /// The sums of the fingerprints of the sender's values, by bucket. A value is in the bucket `fingerprint % sums.len()`.
+    /// The sums of the fingerprints of the sender's values, by bucket.
+    /// A value is in the bucket `fingerprint % sums.len()`.
     Digest {
         /// One sum for each bucket.
         sums: Box<[u64]>,
@@ -37,7 +40,8 @@ pub enum Message {
     Repair(Box<Repair>),
 }
 
-/// Equivalent to a derived `Clone`, but small enough to be inlined: only the frequent `Rumor` is copied inline.
+/// Equivalent to a derived `Clone`, but small enough to be inlined: only the frequent `Rumor` is copied
+/// inline.
 impl Clone for Message {
     #[inline]
     fn clone(&self) -> Message {
@@ -64,7 +68,8 @@ impl<N: Node<Config = Config, Message = Message, Timer = Timer, Workload: Interf
 {
 }
 
-/// A node's replica of the set. To save memory in very large clusters, it reads the settings from the context instead of storing them.
+/// A node's replica of the set.
+/// To save memory in very large clusters, it reads the settings from the context instead of storing them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Rumors {
     /// All values, in order of arrival. A value is on disk before its client receives an acknowledgement.
@@ -141,7 +146,8 @@ impl Rumors {
         start_exchange(Message::Digest { sums }, timer, ctx.config().anti_entropy, ctx);
     }
 
-    /// Sends a new value to random peers. `from` is the peer that sent it, or `None` if it came from a client.
+    /// Sends a new value to random peers.
+    /// `from` is the peer that sent it, or `None` if it came from a client.
     fn send_rumour<N: Spreads>(
         &mut self,
         value: Value,

@@ -1,14 +1,16 @@
-//! SWIM: a failure detector whose cost for each node does not grow with the cluster (Das, Gupta and Motivala, "SWIM: scalable
-//! weakly-consistent infection-style process group membership protocol", 2002).
+//! SWIM: a failure detector whose cost for each node does not grow with the cluster (Das, Gupta and Motivala,
+//! "SWIM: scalable weakly-consistent infection-style process group membership protocol", 2002).
 //!
-//! Each period a node probes one member. If the member does not answer, the node asks some others to probe it, too. If nobody gets an answer,
-//! the member is suspected, and removed some time later unless it refutes the suspicion. Updates are piggybacked on pings and acks.
+//! Each period a node probes one member. If the member does not answer, the node asks some others to probe
+//! it, too. If nobody gets an answer, the member is suspected, and removed some time later unless it refutes
+//! the suspicion. Updates are piggybacked on pings and acks.
 //!
-//! Lifeguard (Dadgar, Phillips and Currey, "Lifeguard: local health awareness for more accurate failure detection", 2017) adds three extensions
-//! that reduce false alarms caused by slow nodes. Each can be enabled in the [settings](Config).
+//! Lifeguard (Dadgar, Phillips and Currey, "Lifeguard: local health awareness for more accurate failure
+//! detection", 2017) adds three extensions that reduce false alarms caused by slow nodes. Each can be enabled
+//! in the [settings](Config).
 //!
-//! To find each other again after a partition, nodes sometimes probe members that they have removed, and exchange their whole tables with a
-//! member that returns. The papers leave this open.
+//! To find each other again after a partition, nodes sometimes probe members that they have removed, and
+//! exchange their whole tables with a member that returns. The papers leave this open.
 
 use serde::{Deserialize, Serialize};
 
@@ -167,7 +169,8 @@ impl Node for Swim {
         }
         match message {
             Message::Ping { number: seq, incarnation, news: updates } => {
-                // Read the sender's status before its ping changes it. Any status but alive goes into the ack, for the sender to refute.
+                // Read the sender's status before its ping changes it.
+                // Any status but alive goes into the ack, for the sender to refute.
                 let accusation = self.update_about(from).filter(|update| update.status != Status::Alive);
                 self.handle_gossip(from, incarnation, updates, ctx);
                 let mut reply_updates = self.take_updates_for(from, ctx);
@@ -180,7 +183,8 @@ impl Node for Swim {
                 self.forwarded.insert(self.last_probe_seq, from, seq);
                 self.ping(member, self.last_probe_seq, ctx);
                 if ctx.config().slowdown > 0 {
-                    // Lifeguard: if the member is silent for 80 % of the timeout, tell the requester with a `Nack`.
+                    // Lifeguard: if the member is silent for 80 % of the timeout, tell the requester with a
+                    // `Nack`.
                     let timeout = Span::from_nanos(ctx.config().ping_timeout().as_nanos() / 5 * 4);
                     ctx.set_timer(Timer::NoAnswerFor(self.last_probe_seq), timeout);
                 }
@@ -269,7 +273,8 @@ impl Swim {
         Some(News { node, status, incarnation, by: node })
     }
 
-    /// Returns the updates to piggyback on a message to `to`. If the setting `warns` is on and `to` is suspected, that update comes first.
+    /// Returns the updates to piggyback on a message to `to`.
+    /// If the setting `warns` is on and `to` is suspected, that update comes first.
     fn take_updates_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
         let Config { news: max_updates, warns: warns_suspects, .. } = ctx.config();
         let repeats = ctx.config().retransmit_limit(self.table.member_count());
@@ -283,7 +288,8 @@ impl Swim {
         updates
     }
 
-    /// Marks the sender as alive and applies its piggybacked updates. Exchanges member tables if the sender is new or has returned.
+    /// Marks the sender as alive and applies its piggybacked updates.
+    /// Exchanges member tables if the sender is new or has returned.
     fn handle_gossip(
         &mut self,
         from: NodeId,
@@ -306,10 +312,12 @@ impl Swim {
         updates.into_iter().for_each(|update| self.apply_update(update, ctx));
     }
 
-    /// Applies and gossips a membership update, unless it is stale. Refutes a suspicion of this node by raising its incarnation.
+    /// Applies and gossips a membership update, unless it is stale.
+    /// Refutes a suspicion of this node by raising its incarnation.
     fn apply_update(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         let News { node, status, incarnation, by: reporter } = update;
-        // No correct node sends these: there is no such member, or no incarnation that could refute the update.
+        // No correct node sends these: there is no such member, or no incarnation that could refute the
+        // update.
         if node.0 >= self.table.node_count || incarnation == ABSENT_INCARNATION {
             return;
         }
@@ -358,7 +366,8 @@ impl Swim {
         }
     }
 
-    /// Queues an update for piggybacking. If piggybacking is disabled, the update's originator sends it directly to all members.
+    /// Queues an update for piggybacking.
+    /// If piggybacking is disabled, the update's originator sends it directly to all members.
     fn disseminate(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         if ctx.config().news > 0 {
             return self.gossip.add(update);
@@ -397,7 +406,8 @@ impl Swim {
         Message::State { everybody: self.table.assumes_alive, entries, asks: role == StateRole::Request }
     }
 
-    /// Merges a peer's member table. If `assumes_alive`, the peer regards every node that `entries` omits as alive.
+    /// Merges a peer's member table.
+    /// If `assumes_alive`, the peer regards every node that `entries` omits as alive.
     fn merge_state(
         &mut self,
         from: NodeId,
@@ -415,7 +425,8 @@ impl Swim {
             }
         }
         for update in entries {
-            // A partition may have made the sender declare live members dead. Only suspect them, so that they can refute the suspicion.
+            // A partition may have made the sender declare live members dead.
+            // Only suspect them, so that they can refute the suspicion.
             let is_doubtful = update.status == Status::Dead && self.table.is_member(update.node);
             let status = if is_doubtful { Status::Suspect } else { update.status };
             self.apply_update(News { status, by: from, ..*update }, ctx);

@@ -1,13 +1,16 @@
-//! Transactions in a shared log: all transactions are appended to one log in lin-kv, and every node executes the log in order.
+//! Transactions in a shared log: all transactions are appended to one log in lin-kv, and every node executes
+//! the log in order.
 //!
-//! The entries of the log have the keys 0, 1, 2 and so on. Appending an entry means creating the next key, which only one node can do. This
-//! step alone decides the order of transactions; everything else is an optimisation. So lost messages, wrong clocks and lost disks cannot
-//! change the order, and nodes store nothing on disk.
+//! The entries of the log have the keys 0, 1, 2 and so on. Appending an entry means creating the next key,
+//! which only one node can do. This step alone decides the order of transactions; everything else is an
+//! optimisation. So lost messages, wrong clocks and lost disks cannot change the order, and nodes store
+//! nothing on disk.
 //!
-//! A leader (the "scribe" in the settings) appends for all nodes, so appends rarely conflict. The others forward their transactions to it and get the
-//! results back. A node that gets no reply within `patience` reads the log and appends its transactions itself. If it keeps
-//! losing the race for the next key, it writes at an index beyond the end of the log. That entry takes effect once the gap is filled.
-//! A transaction may therefore be in the log twice; the second copy is ignored.
+//! A leader (the "scribe" in the settings) appends for all nodes, so appends rarely conflict. The others
+//! forward their transactions to it and get the results back. A node that gets no reply within `patience`
+//! reads the log and appends its transactions itself. If it keeps losing the race for the next key, it writes
+//! at an index beyond the end of the log. That entry takes effect once the gap is filled. A transaction may
+//! therefore be in the log twice; the second copy is ignored.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -27,7 +30,8 @@ use crate::workload::txn::{Request, Response, Txn};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// How long a node waits for the leader before it appends a transaction to the log itself; null to wait forever.
+    /// How long a node waits for the leader before it appends a transaction to the log itself; null to wait
+    /// forever.
     #[serde(deserialize_with = "delay_or_never", serialize_with = "never_as_null")]
     #[schemars(with = "Option<Span>")]
     pub patience: Span,
@@ -101,15 +105,18 @@ pub enum Timer {
     Patience(u64),
 }
 
-/// Maximum number of transactions in an entry. An entry has fewer if it would exceed the maximum length of a value.
+/// Maximum number of transactions in an entry.
+/// An entry has fewer if it would exceed the maximum length of a value.
 const MAX_JOBS_PER_ENTRY: usize = 1_000;
 
-/// Number of log entries that a node requests at once when it begins to catch up. Each further read doubles the number.
+/// Number of log entries that a node requests at once when it begins to catch up.
+/// Each further read doubles the number.
 const FIRST_READ_SIZE: u64 = 2;
 /// Maximum number of log entries that a node requests at once.
 const MAX_READ_SIZE: u64 = 512;
 
-/// Number of append races that a node may lose at the end of the log. After more, it writes at an index beyond the end.
+/// Number of append races that a node may lose at the end of the log.
+/// After more, it writes at an index beyond the end.
 const MAX_CONFLICTS_AT_END: u32 = 2;
 /// Maximum number of times that the distance beyond the end of the log doubles.
 const MAX_GAP_DOUBLINGS: u32 = 8;
@@ -222,12 +229,14 @@ impl<S: Store> Node for Logger<S> {
         self.append_waiting(ctx);
     }
 
-    /// Handles the reply of lin-kv for the log entry at `index`. After a failed write, catches up by reading the log.
+    /// Handles the reply of lin-kv for the log entry at `index`.
+    /// After a failed write, catches up by reading the log.
     fn on_answer(&mut self, index: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
         match (std::mem::replace(&mut self.in_flight, LogAccess::Idle), answer) {
             (LogAccess::Idle, _) => {}
             (LogAccess::Write(entry), Ok(_)) if index == self.next_index => self.handle_append(entry, ctx),
-            // The entry is beyond the end of the log, so it cannot be executed yet. Catch up, and then write at the end again.
+            // The entry is beyond the end of the log, so it cannot be executed yet.
+            // Catch up, and then write at the end again.
             (LogAccess::Write(_), Ok(_)) => {
                 self.conflicts = MAX_CONFLICTS_AT_END;
                 self.fetch_entries(FIRST_READ_SIZE, ctx);
@@ -255,7 +264,8 @@ impl<S: Store> Node for Logger<S> {
 }
 
 impl<S: Store> Logger<S> {
-    /// Appends the waiting transactions, unless a lin-kv request is in flight. After exactly one lost race, forwards them to the leader.
+    /// Appends the waiting transactions, unless a lin-kv request is in flight.
+    /// After exactly one lost race, forwards them to the leader.
     fn append_waiting(&mut self, ctx: &mut Context<'_, Self>) {
         if !matches!(self.in_flight, LogAccess::Idle) {
             return;
@@ -286,7 +296,8 @@ impl<S: Store> Logger<S> {
 
     /// Tries to create the next log entry by compare-and-set.
     ///
-    /// A node that keeps losing this race avoids starvation by writing `gap` entries beyond the end. The gap doubles with each conflict.
+    /// A node that keeps losing this race avoids starvation by writing `gap` entries beyond the end.
+    /// The gap doubles with each conflict.
     fn try_append(&mut self, ctx: &mut Context<'_, Self>) {
         let gap = match self.conflicts.checked_sub(MAX_CONFLICTS_AT_END + 1) {
             Some(doublings) => 1 << doublings.min(MAX_GAP_DOUBLINGS),
@@ -300,7 +311,8 @@ impl<S: Store> Logger<S> {
             if let Ok(value) = entry.to_value() {
                 break value;
             }
-            // Only a faulty peer forwards a transaction that does not fit alone. It is dropped, and the entry stays empty.
+            // Only a faulty peer forwards a transaction that does not fit alone.
+            // It is dropped, and the entry stays empty.
             if entry.jobs.len() == 1 {
                 self.waiting.remove(0);
             }
@@ -321,7 +333,8 @@ impl<S: Store> Logger<S> {
         self.in_flight = LogAccess::Read { batch_size, outstanding: batch_size, entries };
     }
 
-    /// Executes the fetched entries up to the first gap. If all `batch_size` requested entries exist, fetches twice as many next.
+    /// Executes the fetched entries up to the first gap.
+    /// If all `batch_size` requested entries exist, fetches twice as many next.
     fn execute_entries(
         &mut self,
         batch_size: u64,
@@ -340,7 +353,8 @@ impl<S: Store> Logger<S> {
         }
     }
 
-    /// Executes an entry that this node has just appended, and sends the results to the nodes that submitted its transactions.
+    /// Executes an entry that this node has just appended, and sends the results to the nodes that submitted
+    /// its transactions.
     fn handle_append(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Self>) {
         let mut executed = self.execute_entry(entry, ctx);
         executed.sort_by_key(|job| job.node);
@@ -351,7 +365,8 @@ impl<S: Store> Logger<S> {
         }
     }
 
-    /// Executes the next entry and answers this node's clients. Returns the executed transactions of other nodes.
+    /// Executes the next entry and answers this node's clients.
+    /// Returns the executed transactions of other nodes.
     fn execute_entry(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Self>) -> Vec<Job<S>> {
         self.next_index += 1;
         self.leader = Some(entry.leader);

@@ -1,15 +1,18 @@
-//! Unique ids: each node generates ids on its own, so it can answer its clients whatever happens to the network.
+//! Unique ids: each node generates ids on its own, so it can answer its clients whatever happens to the
+//! network.
 //!
 //! An id is a string of three parts, such as "2-9f86d081884c7d65-41":
 //! - the node's number, which distinguishes nodes;
-//! - a 64-bit nonce drawn in `start`, which distinguishes the incarnations of a node (it gets a new one at each restart);
+//! - a 64-bit nonce drawn in `start`, which distinguishes the incarnations of a node (it gets a new one at
+//!   each restart);
 //! - a counter, which distinguishes the ids of one incarnation, even at the same instant.
 //!
-//! Nothing is stored on disk. A stored counter would restart from zero if the disk is lost, so the nonce would still be needed.
-//! It would also cost a write before each reply.
+//! Nothing is stored on disk. A stored counter would restart from zero if the disk is lost, so the nonce
+//! would still be needed. It would also cost a write before each reply.
 //!
-//! Two incarnations of a node draw the same nonce with a probability of 2^-64. Among a million, a collision has a chance of 3 in 10^8.
-//! The nonce is written as text because some JSON readers keep only 53 bits of a number.
+//! Two incarnations of a node draw the same nonce with a probability of 2^-64. Among a million, a collision
+//! has a chance of 3 in 10^8. The nonce is written as text because some JSON readers keep only 53 bits of a
+//! number.
 
 use serde::{Deserialize, Serialize};
 

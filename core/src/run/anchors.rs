@@ -1,7 +1,7 @@
 //! Runs a scenario whose faults wait for their steps instead of their times.
 //!
-//! After a change of the program or of the scenario, something else happens at those times. The run shows the new
-//! ones, so its result is again a plain scenario.
+//! After a change of the program or of the scenario, something else happens at those times.
+//! The run shows the new ones, so its result is again a plain scenario.
 
 use super::shrink::times::storm_end;
 use super::{Protocol, Summary};

@@ -28,7 +28,8 @@ use crate::workload::{Verdict, Workload};
 /// ```
 ///
 /// # Panics
-/// - If a run fails. It is shrunk, and saved in `failures/`. The message has its diagram, and a test that repeats it.
+/// - If a run fails.
+///   It is shrunk, and saved in `failures/`. The message has its diagram, and a test that repeats it.
 /// - If most runs prove nothing, for example because no request was acknowledged.
 /// - If the nodes are not deterministic, which is checked with the first seed and with one that fails.
 /// - If the text is not a valid scenario for the node, or there are no seeds.
@@ -38,12 +39,14 @@ pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Ran
     or_panic(check_seeds(of::<N>(), &type_in_code::<N>(), with_random_rare_paths(scenario), seeds));
 }
 
-/// Runs a saved failure once, and asserts that it no longer fails. A test that fails prints a call of this function.
+/// Runs a saved failure once, and asserts that it no longer fails.
+/// A test that fails prints a call of this function.
 ///
 /// A shrunk run may be too small to prove anything after the fix. That counts as fixed, too.
 ///
 /// # Panics
-/// If the run fails or misses a bound, whatever verdict it expects. Also if the text is not a valid scenario for the node.
+/// If the run fails or misses a bound, whatever verdict it expects.
+/// Also if the text is not a valid scenario for the node.
 #[track_caller]
 pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
     let scenario = or_panic(read(of::<N>(), "the scenario", scenario));

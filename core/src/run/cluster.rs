@@ -1,4 +1,5 @@
-//! A cluster that a test controls by hand: step by step, with requests and faults at any time, and with access to the state of each node.
+//! A cluster that a test controls by hand: step by step, with requests and faults at any time, and with
+//! access to the state of each node.
 //!
 //! ```
 //! use rumormill::Value;
@@ -18,10 +19,12 @@
 //! cluster.run_until(secs(10), |cluster| cluster.nodes().all(has)).unwrap();
 //! ```
 //!
-//! Everything that a test does is recorded: [`Cluster::scenario`] returns a scenario file that repeats the run, event by event. A test that
-//! panics prints this file and a diagram, so that the commands `view`, `replay`, `why` and `shrink` can continue from there.
+//! Everything that a test does is recorded: [`Cluster::scenario`] returns a scenario file that repeats the
+//! run, event by event. A test that panics prints this file and a diagram, so that the commands `view`,
+//! `replay`, `why` and `shrink` can continue from there.
 //!
-//! When a cluster is judged or dropped, its run is repeated, and the test fails if the nodes behave differently. [`Builder::once`] turns this off.
+//! When a cluster is judged or dropped, its run is repeated, and the test fails if the nodes behave
+//! differently. [`Builder::once`] turns this off.
 
 use std::cell::Cell;
 use std::fmt;
@@ -79,8 +82,8 @@ type Simulation<'a, N> = Sim<'a, N, <<N as Node>::Workload as Workload>::Witness
 
 /// A running cluster. See the [module](self).
 ///
-/// Each request and fault takes effect at least 1 ns from now, at an instant that has no other events. This lets a scenario file repeat them in
-/// the same order.
+/// Each request and fault takes effect at least 1 ns from now, at an instant that has no other events.
+/// This lets a scenario file repeat them in the same order.
 pub struct Cluster<N: Node<Workload: Workload>> {
     sim: Simulation<'static, N>,
     journal: Journal<RequestOf<N>>,
@@ -108,8 +111,8 @@ struct Trigger<N: Node<Workload: Workload>> {
 }
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
-    /// Returns a builder for a cluster of `nodes` nodes without latency, loss, load or faults. The topology is a grid, as in Maelstrom;
-    /// see [`Builder::topology`].
+    /// Returns a builder for a cluster of `nodes` nodes without latency, loss, load or faults.
+    /// The topology is a grid, as in Maelstrom; see [`Builder::topology`].
     ///
     /// # Panics
     /// If there are no nodes or too many.
@@ -117,7 +120,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[expect(clippy::new_ret_no_self, reason = "a cluster is configured before it starts")]
     pub fn new(nodes: u32) -> Builder<N> {
         let protocol = kebab(type_name::<N>());
-        // The empty protocol settings may be invalid if some have no default. They are checked only when the cluster starts.
+        // The empty protocol settings may be invalid if some have no default.
+        // They are checked only when the cluster starts.
         let text = format!(
             r#"{{ "name": "{protocol}", "nodes": {nodes}, "protocol": {{ "{protocol}": {{}} }},
                 "workload": {{ "{}": {{}} }}, "operations": [] }}"#,
@@ -154,7 +158,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         running
     }
 
-    /// Returns the view of the cluster that invariants get. Its time is that of the last event, which may be before [`now`](Cluster::now).
+    /// Returns the view of the cluster that invariants get.
+    /// Its time is that of the last event, which may be before [`now`](Cluster::now).
     pub fn view(&self) -> View<'_, N> {
         rumormill_node::internal::view_of(&self.sim)
     }
@@ -174,7 +179,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.sim.digest()
     }
 
-    /// Returns the last 10,000 [notes](crate::node::Context::note) of all nodes, the oldest first. A test that fails prints the last few.
+    /// Returns the last 10,000 [notes](crate::node::Context::note) of all nodes, the oldest first.
+    /// A test that fails prints the last few.
     pub fn notes(&self) -> Vec<LogLine> {
         self.log.to_lines()
     }
@@ -195,7 +201,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         has_event
     }
 
-    /// Runs until a condition holds, and returns the time at which it does. The condition is checked after each event.
+    /// Runs until a condition holds, and returns the time at which it does.
+    /// The condition is checked after each event.
     ///
     /// # Errors
     /// If the condition does not hold within `limit`.
@@ -208,7 +215,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.wait_for(limit, |cluster| condition(cluster).then_some(cluster.now))
     }
 
-    /// Runs until `find` returns a value, such as the id of a leader, and returns this value. `find` is called after each event.
+    /// Runs until `find` returns a value, such as the id of a leader, and returns this value.
+    /// `find` is called after each event.
     ///
     /// # Errors
     /// If `find` returns no value within `limit`.
@@ -240,7 +248,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         }
     }
 
-    /// Advances the clock, panics if an invariant is violated, and fires the first trigger whose condition holds.
+    /// Advances the clock, panics if an invariant is violated, and fires the first trigger whose condition
+    /// holds.
     #[track_caller]
     fn after_event(&mut self) {
         self.journal.steps += 1;
@@ -269,7 +278,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.outcome(&operation).unwrap_or(Err(Reason::TimedOut))
     }
 
-    /// Sends a request to a node, and returns at once. [`outcome`](Cluster::outcome) returns the response later.
+    /// Sends a request to a node, and returns at once.
+    /// [`outcome`](Cluster::outcome) returns the response later.
     #[track_caller]
     pub fn send(&mut self, node: u32, request: RequestOf<N>) -> Sent {
         self.assert_member(node);

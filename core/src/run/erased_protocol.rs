@@ -1,4 +1,5 @@
-//! The interface through which commands run a node type. It has no type parameters, so commands are compiled only once.
+//! The interface through which commands run a node type.
+//! It has no type parameters, so commands are compiled only once.
 
 use std::sync::Arc;
 
@@ -18,7 +19,8 @@ use crate::watch::log_sink::{LogObserver, LogSink};
 ///
 /// [`of`](super::of) returns the protocol for any [`Node`](crate::node::Node).
 pub trait Protocol: Sync {
-    /// Validates the settings of the protocol and the workload. Returns a runnable scenario with all defaults filled in.
+    /// Validates the settings of the protocol and the workload.
+    /// Returns a runnable scenario with all defaults filled in.
     ///
     /// # Errors
     /// The first invalid value, with its position in the document.
@@ -32,7 +34,8 @@ pub trait Protocol: Sync {
     #[doc(hidden)]
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule;
 
-    /// Returns the scenario with all that only the commands of a system file can draw, or `None` if there is no such file.
+    /// Returns the scenario with all that only the commands of a system file can draw, or `None` if there is
+    /// no such file.
     #[doc(hidden)]
     fn resolve(&self, _scenario: &Scenario) -> Option<Scenario> {
         None
@@ -45,14 +48,15 @@ pub trait Protocol: Sync {
         None
     }
 
-    /// Returns the [keys](crate::workload::Workload::keys) of a request of a checked scenario. Empty if the workload has none.
+    /// Returns the [keys](crate::workload::Workload::keys) of a request of a checked scenario.
+    /// Empty if the workload has none.
     #[doc(hidden)]
     fn keys_of(&self, _operation: &ExplicitOperation) -> Vec<Value> {
         Vec::new()
     }
 
-    /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed. All events of the run are reported to the
-    /// observer.
+    /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed.
+    /// All events of the run are reported to the observer.
     ///
     /// # Panics
     /// If the scenario was not checked for this protocol, as [`read`](super::read) does.
@@ -90,8 +94,8 @@ pub trait Protocol: Sync {
         self.run(scenario, None, None)
     }
 
-    /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the counters and the named figures. The
-    /// rest of the summary may be missing or wrong.
+    /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the
+    /// counters and the named figures. The rest of the summary may be missing or wrong.
     ///
     /// # Panics
     /// As [`run`](Protocol::run) does.
@@ -118,12 +122,14 @@ pub trait Protocol: Sync {
     #[doc(hidden)]
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a>;
 
-    /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with the same nodes.
+    /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with
+    /// the same nodes.
     fn arguments(&self) -> &str {
         ""
     }
 
-    /// Announces that the next observed run of the scenario will be compared with an earlier run, so it must share nothing with that.
+    /// Announces that the next observed run of the scenario will be compared with an earlier run, so it must
+    /// share nothing with that.
     #[doc(hidden)]
     fn announce_comparison(&self, _scenario: &Scenario) {}
 

@@ -1,4 +1,5 @@
-//! Makes the randomly generated operations and faults of a scenario explicit, so that the shrinker and users can edit them.
+//! Makes the randomly generated operations and faults of a scenario explicit, so that the shrinker and users
+//! can edit them.
 
 use std::borrow::Cow;
 
@@ -11,7 +12,8 @@ use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario, groups};
 use crate::sim::{Observer, TraceEvent, WhenBusy};
 
-/// Returns an equivalent scenario that lists its operations, faults and group members instead of drawing them. The run is the same.
+/// Returns an equivalent scenario that lists its operations, faults and group members instead of drawing
+/// them. The run is the same.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     ExplicitRecorder::new(protocol, scenario).run_and_finish(protocol, scenario)
 }
@@ -22,7 +24,8 @@ pub(super) fn explicit_schedule(protocol: &dyn Protocol, scenario: &Scenario) ->
     recorder.run_and_finish(protocol, scenario)
 }
 
-/// Returns the scenario to show an observer. A fault that reacts may be cut short, so only after a run is it known how long each lasts.
+/// Returns the scenario to show an observer.
+/// A fault that reacts may be cut short, so only after a run is it known how long each lasts.
 pub fn with_fired_faults<'a>(scenario: &'a Scenario, summary: &Summary) -> Cow<'a, Scenario> {
     match scenario.reacts() {
         true => Cow::Owned(Scenario { faults: summary.faults.clone(), nemesis: None, ..scenario.clone() }),
@@ -41,7 +44,8 @@ pub struct ExplicitScenario {
     pub(super) record: RunRecord,
 }
 
-/// Makes a scenario explicit while it observes a run that is needed anyway. [`explicit`] makes a run of its own.
+/// Makes a scenario explicit while it observes a run that is needed anyway.
+/// [`explicit`] makes a run of its own.
 #[derive(Debug)]
 pub struct ExplicitRecorder {
     /// The scenario, if the protocol has [resolved](Protocol::resolve) it.
@@ -69,12 +73,14 @@ impl ExplicitRecorder {
         }
     }
 
-    /// Returns whether the recorder must observe a run, because faults react, requests move, or rare paths are drawn.
+    /// Returns whether the recorder must observe a run, because faults react, requests move, or rare paths
+    /// are drawn.
     pub fn needs_run(&self) -> bool {
         self.reacts || self.draws_rare_paths || self.moves_requests()
     }
 
-    /// If a free client takes over the request of a busy one, only a run shows which client sends each request, and when.
+    /// If a free client takes over the request of a busy one, only a run shows which client sends each
+    /// request, and when.
     fn moves_requests(&self) -> bool {
         matches!(self.schedule.when_busy, WhenBusy::NextFree | WhenBusy::AnyFree)
     }
@@ -84,7 +90,8 @@ impl ExplicitRecorder {
         self.finish(scenario, summary.as_ref()).scenario
     }
 
-    /// Returns the explicit form of the scenario that the recorder was made for. `summary` is that of the observed run, if any.
+    /// Returns the explicit form of the scenario that the recorder was made for.
+    /// `summary` is that of the observed run, if any.
     pub fn finish(self, scenario: &Scenario, summary: Option<&Summary>) -> ExplicitScenario {
         let (run_indices, operations) = if self.moves_requests() {
             self.sent.into_iter().unzip()
@@ -123,8 +130,8 @@ impl Observer for ExplicitRecorder {
             && index < self.schedule.operations.len()
             && self.record.fate_of(index).is_none()
         {
-            // A stateless client is recorded as the one that it replaced, with the scheduled form of its request: the sent form may be
-            // padded for an external program.
+            // A stateless client is recorded as the one that it replaced, with the scheduled form of its
+            // request: the sent form may be padded for an external program.
             let (client, request) = match self.schedule.turns {
                 Some(count) => (client % count, self.schedule.operations[index].request.clone()),
                 None => (client, Raw(request.body())),

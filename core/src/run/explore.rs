@@ -1,10 +1,12 @@
-//! Exhaustive exploration: runs a scenario with every set of up to N deviations, such as lost messages or crashes.
+//! Exhaustive exploration: runs a scenario with every set of up to N deviations, such as lost messages or
+//! crashes.
 //!
-//! The search is a tree. Each run reports its decisions: the messages and inputs at which it could deviate. A child adds one deviation,
-//! at a decision later than all earlier deviations. Nothing before that decision changes, so each set of deviations is run exactly once.
-//! This is delay bounding (Emmi, Qadeer and Rakamaric, "Delay-bounded scheduling", 2011) extended with faults. The order of the runs
-//! follows lineage-driven fault injection (Alvaro, Rosen and Hellerstein, 2015): deviations that prevent a node from learning something
-//! new are tried first.
+//! The search is a tree. Each run reports its decisions: the messages and inputs at which it could deviate. A
+//! child adds one deviation, at a decision later than all earlier deviations. Nothing before that decision
+//! changes, so each set of deviations is run exactly once. This is delay bounding (Emmi, Qadeer and
+//! Rakamaric, "Delay-bounded scheduling", 2011) extended with faults. The order of the runs follows
+//! lineage-driven fault injection (Alvaro, Rosen and Hellerstein, 2015): deviations that prevent a node from
+//! learning something new are tried first.
 //!
 //! This module does not know the types of nodes, and reads no clock.
 
@@ -44,14 +46,16 @@ pub use self::{ExploreResults as Found, VacuousReason as Empty};
 
 /// Number of parts into which the runs with the same number of deviations are split.
 ///
-/// A run's part depends only on the scenario and the bounds, so different machines can explore different parts.
+/// A run's part depends only on the scenario and the bounds, so different machines can explore different
+/// parts.
 pub const PARTS: u64 = 256;
 
 /// Identifies the failure of a run whose nodes are not deterministic.
 const NOT_DETERMINISTIC: &str =
     "not deterministic: an event of one run did not occur when the run was repeated";
 
-/// Limits of an exploration: which deviations are tried, and how many at once. A result is only valid within these bounds.
+/// Limits of an exploration: which deviations are tried, and how many at once.
+/// A result is only valid within these bounds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Bounds {
@@ -77,11 +81,13 @@ pub struct Bounds {
 pub enum Kind {
     /// A message is lost.
     Lose,
-    /// A message is delayed until all messages in flight at the same time have arrived, or until the end of the storm.
+    /// A message is delayed until all messages in flight at the same time have arrived, or until the end of
+    /// the storm.
     Delay,
     /// A message is delivered twice. The copy arrives as late as a delayed message.
     Duplicate,
-    /// A node crashes before or after an input or a sync, and restarts with its disk. Each state that unsynced writes can leave is tried.
+    /// A node crashes before or after an input or a sync, and restarts with its disk.
+    /// Each state that unsynced writes can leave is tried.
     Crash,
     /// A node crashes before or after an input or a sync, and restarts with an empty disk.
     Wipe,
@@ -107,7 +113,8 @@ impl Kind {
     }
 }
 
-/// Order of the runs with the same number of deviations. It only decides which runs come first; none is left out.
+/// Order of the runs with the same number of deviations.
+/// It only decides which runs come first; none is left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum SearchOrder {
@@ -121,7 +128,8 @@ pub enum SearchOrder {
 pub use SearchOrder as First;
 
 impl Bounds {
-    /// Creates bounds for up to `most` deviations of these kinds during the whole storm. Nodes stay down or paused for 1 s.
+    /// Creates bounds for up to `most` deviations of these kinds during the whole storm.
+    /// Nodes stay down or paused for 1 s.
     pub fn new(most: u32, kinds: impl IntoIterator<Item = Kind>) -> Bounds {
         Bounds {
             most,
@@ -139,8 +147,9 @@ impl Bounds {
 
 /// Runs a scenario with all sets of deviations within the bounds, on all cores.
 ///
-/// Starts with no deviation and adds one at a time. Stops after the first number of deviations that breaks the protocol. Randomness of
-/// the network is removed first. [`ExploreResults::left_out`] lists what was not tried.
+/// Starts with no deviation and adds one at a time. Stops after the first number of deviations that breaks
+/// the protocol. Randomness of the network is removed first. [`ExploreResults::left_out`] lists what was not
+/// tried.
 ///
 /// # Panics
 /// Panics as [`Protocol::run`] does.
@@ -208,7 +217,8 @@ struct SearchState<'a, 'b> {
     /// Reruns the scenario. Created on first use, because many parts of a small scenario are empty.
     reruns: Option<Box<dyn RepeatedRuns + 'a>>,
     keep_going: &'b dyn Fn() -> bool,
-    /// If `true`, this part has the runs in which every deviation targets a change of durable state. If `false`, it has the other runs.
+    /// If `true`, this part has the runs in which every deviation targets a change of durable state.
+    /// If `false`, it has the other runs.
     only_state_changes: bool,
     /// The deviations on the current path through the search tree.
     chosen: Vec<Deviation>,
@@ -216,7 +226,8 @@ struct SearchState<'a, 'b> {
 }
 
 impl<'a> Explorer<'a> {
-    /// Creates an explorer for a scenario made by [`base`], in which only the nodes still draw random numbers.
+    /// Creates an explorer for a scenario made by [`base`], in which only the nodes still draw random
+    /// numbers.
     ///
     /// # Panics
     /// Panics as [`Protocol::run`] does.
@@ -236,13 +247,14 @@ impl<'a> Explorer<'a> {
 
     crate::former_name!(ways => single_deviation_count(self: &Self) -> usize);
 
-    /// Performs one [part](PARTS) of the runs with this number of deviations. Calls `keep_going` before each run, and stops on `false`.
+    /// Performs one [part](PARTS) of the runs with this number of deviations.
+    /// Calls `keep_going` before each run, and stops on `false`.
     ///
     /// # Panics
     /// Panics as [`Protocol::run`] does.
     pub fn part(&self, deviations: u32, part: u64, keep_going: &dyn Fn() -> bool) -> Part {
-        // Runs whose deviations all hit a change of durable state go to the first half of the parts, the other runs to the second half.
-        // Within a half, the first deviation decides the part, round-robin.
+        // Runs whose deviations all hit a change of durable state go to the first half of the parts, the
+        // other runs to the second half. Within a half, the first deviation decides the part, round-robin.
         let half = PARTS / 2;
         let mut search = SearchState {
             reruns: None,
@@ -264,8 +276,8 @@ impl<'a> Explorer<'a> {
         search.results
     }
 
-    /// Runs every set that consists of `search.chosen`, `next` and `remaining` more deviations. `all_change_state` says whether every deviation
-    /// in `search.chosen` targets a change of durable state.
+    /// Runs every set that consists of `search.chosen`, `next` and `remaining` more deviations.
+    /// `all_change_state` says whether every deviation in `search.chosen` targets a change of durable state.
     fn run_extensions(
         &self,
         search: &mut SearchState<'a, '_>,
@@ -295,7 +307,8 @@ impl<'a> Explorer<'a> {
         search.chosen.pop();
     }
 
-    /// Runs the scenario with the `chosen` deviations, and returns the deviations that could be added after them.
+    /// Runs the scenario with the `chosen` deviations, and returns the deviations that could be added after
+    /// them.
     fn candidates(&self, reruns: &mut dyn RepeatedRuns, chosen: &[Deviation]) -> Vec<Candidate> {
         possible_deviations(&reruns.decisions(chosen, &self.window), &self.bounds, self.storm_end)
     }
@@ -311,7 +324,8 @@ impl<'a> Explorer<'a> {
             |class, fingerprint| Failure { class, fingerprint, deviations: search.chosen.clone() };
         let last_disk_event = search.chosen.last().and_then(Deviation::disk_event);
         let failure = match &judgement.fails {
-            // A deviation missed its message or input, which occurred in the parent run. So the nodes are not deterministic.
+            // A deviation missed its message or input, which occurred in the parent run.
+            // So the nodes are not deterministic.
             _ if judgement.missed > 0 => Some(to_failure(Class::Broken, NOT_DETERMINISTIC.to_owned())),
             None if last_disk_event == Some(DiskEvent::Write { state: MAX_CRASH_STATES }) => {
                 Some(to_failure(Class::Unknown, TOO_MANY_STATES.to_owned()))

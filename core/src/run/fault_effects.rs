@@ -1,6 +1,7 @@
 //! Whether the faults of a run took effect: a pass says nothing about a fault that touched nothing.
 //!
-//! The engines record which faults met no message, input, sync or stall. Warnings, reports and `regress` all ask this module.
+//! The engines record which faults met no message, input, sync or stall.
+//! Warnings, reports and `regress` all ask this module.
 
 use super::Summary;
 use crate::base::id::{Members, NodeSet};
@@ -145,7 +146,8 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    /// Returns what has kept the fault from having an effect, whatever its timing. For a cut, that includes dropping no message.
+    /// Returns what has kept the fault from having an effect, whatever its timing.
+    /// For a cut, that includes dropping no message.
     fn find_obstacle(&self, index: usize, fault: &Fault) -> Option<NoEffectCause> {
         let has_syncs = self.summary.disk.syncs > 0;
         let if_absent = |nodes: &NodeSet| {

@@ -1,4 +1,5 @@
-//! The figures of every run: their names, units and meanings, and how they are computed from counters and statistics.
+//! The figures of every run: their names, units and meanings, and how they are computed from counters and
+//! statistics.
 
 use super::{Stats, Summary};
 use crate::base::figure::{Figure, Metric};
@@ -143,7 +144,8 @@ const BYTE_FIGURES: [(Figure, ByteMetricFn); 4] = [
     ),
 ];
 
-/// Counts only the kinds of warnings that the first release had. Computed last, because warnings depend on the scenario.
+/// Counts only the kinds of warnings that the first release had.
+/// Computed last, because warnings depend on the scenario.
 pub(super) const WARNINGS: Figure = Figure::count(
     "warnings",
     "warnings of the report about faults and deviations without effect, and about few results",
@@ -192,7 +194,8 @@ impl Summary {
         self.with_bytes(traffic.finish(), &regions)
     }
 
-    /// Sets the byte metrics, and adds a row to the report. `regions` has the names of the regions, and may be empty.
+    /// Sets the byte metrics, and adds a row to the report.
+    /// `regions` has the names of the regions, and may be empty.
     pub(super) fn with_bytes(mut self, bytes: ByteTotals, regions: &[&str]) -> Summary {
         let seconds = self.ended.since(Time::ZERO).as_secs_f64().max(1e-9);
         let rates = ByteRates {

@@ -1,7 +1,7 @@
 //! Runs and judges a scenario, in the same way for all types of nodes.
 //!
-//! A node type and its workload are combined into a trait object, [`Protocol`]. The simulator is compiled once for each node type; code that uses
-//! `Protocol` is compiled only once.
+//! A node type and its workload are combined into a trait object, [`Protocol`].
+//! The simulator is compiled once for each node type; code that uses `Protocol` is compiled only once.
 
 use crate::base::value::Value;
 use crate::scenario::Scenario;
@@ -65,7 +65,8 @@ pub use self::{DrawnSchedule as Drawn, RepeatedRuns as Trials, SnapshotUnsupport
 /// Maximum number of lost values whose histories are reported.
 pub const MAX_TRACED_VALUES: usize = 50;
 
-/// Parses and checks a scenario for `protocol`, ignoring the protocol that `text` names. `name` is the file name in errors.
+/// Parses and checks a scenario for `protocol`, ignoring the protocol that `text` names.
+/// `name` is the file name in errors.
 ///
 /// # Errors
 /// The first invalid value, with its position.
@@ -74,7 +75,8 @@ pub fn read(protocol: &dyn Protocol, name: &str, text: &str) -> Result<Scenario,
     protocol.in_full(&Scenario::read(&role_names::with_role_names(protocol, &document))?, &document)
 }
 
-/// Runs and judges a scenario. If values were lost, runs it again to trace what happened to the first [`MAX_TRACED_VALUES`] of them.
+/// Runs and judges a scenario.
+/// If values were lost, runs it again to trace what happened to the first [`MAX_TRACED_VALUES`] of them.
 pub fn run_with_stories(
     protocol: &dyn Protocol,
     scenario: &Scenario,

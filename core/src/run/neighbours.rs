@@ -10,15 +10,17 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::watch::selection::{Focus, Timeline};
 use crate::workload::Verdict;
 
-/// A scenario that lists more requests than this probably fails without any one of them, so that is not tried.
+/// A scenario that lists more requests than this probably fails without any one of them, so that is not
+/// tried.
 const MAX_LISTED_REQUESTS: usize = 32;
 /// How long a node is down in a harmless restart.
 const DOWNTIME: Span = Span::from_millis(1);
 
-/// Gives the timeline of a failing run those of its neighbours. This usually takes one run, and at most three.
+/// Gives the timeline of a failing run those of its neighbours.
+/// This usually takes one run, and at most three.
 ///
-/// The neighbour is the scenario without faults. If that fails, it also lacks the last cited request. If a server has logged much at a
-/// restart, one more run shows what it logs at a harmless one.
+/// The neighbour is the scenario without faults. If that fails, it also lacks the last cited request.
+/// If a server has logged much at a restart, one more run shows what it logs at a harmless one.
 pub fn add_neighbours(
     protocol: &dyn Protocol,
     scenario: &Scenario,

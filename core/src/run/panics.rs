@@ -1,4 +1,5 @@
-//! Runs that do not end normally. If a handler panics, only its run fails, and the report names the node and the time.
+//! Runs that do not end normally.
+//! If a handler panics, only its run fails, and the report names the node and the time.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -66,7 +67,8 @@ impl RunEnd<'_> {
     }
 }
 
-/// Masks the numbers in a panic message ("index 7 is out" becomes "index # is out"), so that similar failures get one fingerprint.
+/// Masks the numbers in a panic message ("index 7 is out" becomes "index # is out"), so that similar failures
+/// get one fingerprint.
 fn without_numbers(message: &str) -> String {
     message.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("#")
 }
@@ -98,7 +100,8 @@ pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
     result
 }
 
-/// Wraps the panic hook of the process, once. The wrapper is never removed, because that would race with other threads.
+/// Wraps the panic hook of the process, once.
+/// The wrapper is never removed, because that would race with other threads.
 fn install_hook() {
     static INSTALLED: Once = Once::new();
     // The panic hook cannot be changed by a thread that is panicking.
@@ -118,9 +121,11 @@ fn install_hook() {
     });
 }
 
-/// A guard that keeps panics of nodes on all threads off stderr, and saves their source locations for the report.
+/// A guard that keeps panics of nodes on all threads off stderr, and saves their source locations for the
+/// report.
 ///
-/// All other panics go to the hook that was set before the first guard. A hook that is set later gets all panics.
+/// All other panics go to the hook that was set before the first guard.
+/// A hook that is set later gets all panics.
 #[derive(Debug)]
 pub struct QuietPanics(());
 
@@ -139,7 +144,8 @@ impl Drop for QuietPanics {
     }
 }
 
-/// A guard like [`QuietPanics`] for the current thread only, so that it does not affect tests that run in parallel.
+/// A guard like [`QuietPanics`] for the current thread only, so that it does not affect tests that run in
+/// parallel.
 pub(crate) struct QuietThread(PhantomData<*const ()>);
 
 impl QuietThread {

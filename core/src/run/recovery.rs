@@ -1,7 +1,9 @@
-//! The check that a cluster has recovered: after a run, clients read what they wrote, asking every node, and write once more.
+//! The check that a cluster has recovered: after a run, clients read what they wrote, asking every node, and
+//! write once more.
 //!
-//! The check begins when all results of the run have been taken, so it changes no figure. Only if it finds a problem do its events count as
-//! part of the run, for the digest and for observers. This module knows no engine and no particular workload.
+//! The check begins when all results of the run have been taken, so it changes no figure. Only if it finds a
+//! problem do its events count as part of the run, for the digest and for observers. This module knows no
+//! engine and no particular workload.
 
 use std::borrow::Cow;
 use std::mem::discriminant;
@@ -33,7 +35,8 @@ pub use simulated::check_simulation;
 /// Time that a cluster has to recover in addition to `settle`, unless it has a [`RecoveryLimit`].
 pub const RECOVERY_TIME: Span = Span::from_secs(60);
 
-/// A cluster whose run has ended, and which takes further requests. A method returns `None` if the cluster cannot run on.
+/// A cluster whose run has ended, and which takes further requests.
+/// A method returns `None` if the cluster cannot run on.
 pub trait EndedCluster<Q: Clone, A: Clone> {
     /// Returns the earliest time of a further request.
     fn now(&self) -> Time;
@@ -44,7 +47,8 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
     /// Returns the number that traces give to each operation of the history.
     fn operation_indices(&self) -> Vec<usize>;
 
-    /// Waits until the faults have ended, and until restarted servers are ready or have had their time. Returns those that are not ready.
+    /// Waits until the faults have ended, and until restarted servers are ready or have had their time.
+    /// Returns those that are not ready.
     fn await_nodes(&mut self) -> Option<Vec<NodeId>>;
 
     /// Lets virtual time pass. A cluster in real time cannot.
@@ -57,7 +61,8 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
         None
     }
 
-    /// Sends a request at each of these times and to each of these nodes, each from a new client. Returns the ended operations in that order.
+    /// Sends a request at each of these times and to each of these nodes, each from a new client.
+    /// Returns the ended operations in that order.
     fn ask(
         &mut self,
         request: &Q,
@@ -96,7 +101,8 @@ pub struct RecoveryLimit {
 }
 
 impl PastFaults {
-    /// Returns whether the load may have missed something: the damage of a fault, or a node that no client has asked.
+    /// Returns whether the load may have missed something: the damage of a fault, or a node that no client
+    /// has asked.
     fn needs_check(&self, scenario: &Scenario) -> bool {
         !self.faults.is_empty()
             || self.has_deviations
@@ -104,7 +110,8 @@ impl PastFaults {
             || scenario.client_count() < self.members.present_count()
     }
 
-    /// Returns whether a correct cluster may never serve again: a fault or a lossy network lasts forever, or half of the disks are gone.
+    /// Returns whether a correct cluster may never serve again: a fault or a lossy network lasts forever, or
+    /// half of the disks are gone.
     pub fn excuses_outage(&self, scenario: &Scenario) -> bool {
         let is_permanent =
             |fault: &Fault| fault.lasts == Some(Span::FOREVER) && !matches!(fault.fault, FaultKind::Join(_));
@@ -187,7 +194,8 @@ impl Recovery {
         self.has_succeeded = false;
     }
 
-    /// Adds problems that were certain at `ended`, when the run had this digest. Observers get no later event.
+    /// Adds problems that were certain at `ended`, when the run had this digest.
+    /// Observers get no later event.
     pub fn add_certain(&mut self, problems: Vec<(Problem, Evidence)>, ended: Time, digest: Option<Digest>) {
         self.problems.extend(problems.into_iter().map(|(problem, evidence)| (problem, Some(evidence))));
         self.certain_count = self.problems.len();
@@ -237,7 +245,8 @@ impl Recovery {
         }
     }
 
-    /// Makes a failed check a part of its run, and shows its events to the observer. Call this after all figures have been computed.
+    /// Makes a failed check a part of its run, and shows its events to the observer.
+    /// Call this after all figures have been computed.
     pub fn extend_run(&self, summary: &mut Summary, events: HeldEvents, observer: Option<&mut dyn Observer>) {
         if !self.has_failed() {
             return;
@@ -250,7 +259,8 @@ impl Recovery {
     }
 }
 
-/// Checks that a cluster has kept its data, and serves again. Does nothing if the workload has no plan for that.
+/// Checks that a cluster has kept its data, and serves again.
+/// Does nothing if the workload has no plan for that.
 pub fn check_recovery<W: Workload>(
     scenario: &Scenario,
     config: &W::Config,

@@ -19,15 +19,19 @@ pub trait RepeatedRuns {
     /// Runs the scenario with these deviations and judges it.
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement;
 
-    /// Runs the scenario with `deviations`, and returns the injection points within `window` that follow the last deviation.
+    /// Runs the scenario with `deviations`, and returns the injection points within `window` that follow the
+    /// last deviation.
     fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint>;
 
-    /// Reruns the scenario, switching seeds in mid-run. Returns the failure's [`Summary::fingerprint`], or `None` if the run passes.
+    /// Reruns the scenario, switching seeds in mid-run.
+    /// Returns the failure's [`Summary::fingerprint`], or `None` if the run passes.
     ///
-    /// The run resumes from a cached snapshot of the cluster, so the prefix before the switch need not be simulated again.
+    /// The run resumes from a cached snapshot of the cluster, so the prefix before the switch need not be
+    /// simulated again.
     ///
     /// # Errors
-    /// If snapshots are not supported, which is the default. Fall back to [`Protocol::run`], which gives the same result.
+    /// If snapshots are not supported, which is the default.
+    /// Fall back to [`Protocol::run`], which gives the same result.
     fn fails_with(&mut self, _: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         Err(SnapshotUnsupported)
     }
@@ -48,7 +52,8 @@ pub struct Judgement {
     pub values: Vec<Value>,
     /// Number of disks that were lost.
     pub wipes: u64,
-    /// Number of deviations whose message or input did not occur. In `explore`, they mean that the nodes are nondeterministic.
+    /// Number of deviations whose message or input did not occur.
+    /// In `explore`, they mean that the nodes are nondeterministic.
     pub missed: usize,
 }
 
@@ -69,8 +74,9 @@ impl Judgement {
     }
 }
 
-/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No protocol can prevent this.
-/// For a counter, `values` is empty, and the result says whether wipes destroyed every copy of at least one increment.
+/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No
+/// protocol can prevent this. For a counter, `values` is empty, and the result says whether wipes destroyed
+/// every copy of at least one increment.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut disks = DurableCopies::new(values);
     protocol.run(scenario, None, Some(&mut disks));

@@ -1,11 +1,14 @@
 //! Shrinks a failing scenario: searches for a smaller one that still fails for the same [reason](Reason).
 //!
-//! A [`Shrinker`] neither runs scenarios nor judges them. It proposes simpler scenarios, and the caller answers whether each still fails. The
-//! proposals depend only on these answers. So several candidates can be tested in parallel with the same result.
+//! A [`Shrinker`] neither runs scenarios nor judges them. It proposes simpler scenarios, and the caller
+//! answers whether each still fails. The proposals depend only on these answers. So several candidates can be
+//! tested in parallel with the same result.
 //!
-//! The largest gains come first. A round begins with cuts that remove most of the scenario, guided by the evidence of the failure. Then it
-//! removes ever shorter ranges from the lists of operations, faults, deviations and nodes, as in delta debugging (Zeller and Hildebrandt,
-//! "Simplifying and Isolating Failure-Inducing Input", 2002). Last it simplifies times and settings. Rounds repeat until one removes nothing.
+//! The largest gains come first. A round begins with cuts that remove most of the scenario, guided by the
+//! evidence of the failure. Then it removes ever shorter ranges from the lists of operations, faults,
+//! deviations and nodes, as in delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating
+//! Failure-Inducing Input", 2002). Last it simplifies times and settings. Rounds repeat until one removes
+//! nothing.
 
 use std::ops::ControlFlow;
 
@@ -46,10 +49,12 @@ use cuts::Cut;
 use plan::{ListPass, Step, plan_for};
 use sites::Setting;
 
-/// Up to this number of operations, faults, deviations and nodes, a scenario is simplified again after any change.
+/// Up to this number of operations, faults, deviations and nodes, a scenario is simplified again after any
+/// change.
 const TINY_SCENARIO: usize = 5;
 
-/// State of the search for a smaller failing scenario. The scenario must list its operations and faults explicitly.
+/// State of the search for a smaller failing scenario.
+/// The scenario must list its operations and faults explicitly.
 #[derive(Clone, Debug)]
 pub struct Shrinker {
     /// The smallest failing scenario found so far.
@@ -101,7 +106,8 @@ impl Size {
         Size { entries, storm_end: times::storm_end(scenario).unwrap_or_default() }
     }
 
-    /// Returns whether the scenario has changed so much that settings which had to stay are worth another try.
+    /// Returns whether the scenario has changed so much that settings which had to stay are worth another
+    /// try.
     fn is_well_below(self, earlier: Size) -> bool {
         self.entries <= TINY_SCENARIO.max(earlier.entries * 3 / 4)
             || self.storm_end.as_nanos() < earlier.storm_end.as_nanos() / 2
@@ -151,7 +157,8 @@ impl Shrinker {
         &self.smallest
     }
 
-    /// Returns the number of candidates accepted or rejected so far. It does not depend on the number of threads.
+    /// Returns the number of candidates accepted or rejected so far.
+    /// It does not depend on the number of threads.
     pub fn decided_count(&self) -> u64 {
         self.decided_count
     }
@@ -254,7 +261,8 @@ impl Shrinker {
             candidate.map(|candidate| aims::with_anchors(candidate, &self.smallest, &self.clues));
     }
 
-    /// Advances through the plan, and then through the settings. Then starts another round if this one made progress.
+    /// Advances through the plan, and then through the settings.
+    /// Then starts another round if this one made progress.
     fn next_pass(&mut self) {
         self.pass = match self.pass {
             ShrinkPass::Cut(index, _) | ShrinkPass::List { index, .. } => self.pass_from(index + 1),
@@ -267,7 +275,8 @@ impl Shrinker {
         };
     }
 
-    /// Returns the first step of the plan from this index on that is due, or else the first pass over a setting.
+    /// Returns the first step of the plan from this index on that is due, or else the first pass over a
+    /// setting.
     fn pass_from(&self, first_index: usize) -> ShrinkPass {
         let mut steps = plan_for(&self.smallest).iter().copied().enumerate().skip(first_index);
         match steps.find(|(_, step)| self.polished.is_none() || step.is_in_every_round()) {
@@ -284,7 +293,8 @@ impl Shrinker {
         ShrinkPass::Setting { setting, candidates: setting.candidates(&self.smallest).into_iter() }
     }
 
-    /// Returns the next setting of this round. Most settings are tried again only after the scenario has shrunk much.
+    /// Returns the next setting of this round.
+    /// Most settings are tried again only after the scenario has shrunk much.
     fn setting_after(&mut self, setting: Setting) -> Option<Setting> {
         if setting == Setting::LAST_OF_EVERY_ROUND {
             let size = Size::of(&self.smallest);
@@ -308,9 +318,9 @@ pub enum End {
 
 /// Runs the search on `jobs` threads.
 ///
-/// `fails` returns whether a scenario fails for the same reason. `keep_going` is called with the smallest scenario so far before each batch
-/// of candidates, and stops the search by returning `false`. Unless the search is stopped, the result does not depend on the number of
-/// threads.
+/// `fails` returns whether a scenario fails for the same reason. `keep_going` is called with the smallest
+/// scenario so far before each batch of candidates, and stops the search by returning `false`. Unless the
+/// search is stopped, the result does not depend on the number of threads.
 pub fn shrink(
     shrinker: &mut Shrinker,
     jobs: usize,
@@ -353,7 +363,8 @@ fn first_failing(candidates: &[Scenario], fails: impl Fn(&Scenario) -> bool + Sy
 
 /// Returns the scenario without faults, deviations, message loss, duplicates and link overrides.
 ///
-/// If a candidate still fails in this version, its faults are not the cause. Removing nodes may have split its topology, for example.
+/// If a candidate still fails in this version, its faults are not the cause.
+/// Removing nodes may have split its topology, for example.
 pub fn without_faults(scenario: &Scenario) -> Scenario {
     let (loss, duplicate) = (Chance::NEVER, Chance::NEVER);
     let network = NetworkConfig { loss, duplicate, links: Vec::new(), ..scenario.network.clone() };
@@ -363,8 +374,8 @@ pub fn without_faults(scenario: &Scenario) -> Scenario {
 #[doc(hidden)]
 pub use without_faults as calm;
 
-/// Returns the scenario with a full mesh as its topology. A mesh [stays connected](Reason::keeps_connected) whichever nodes are
-/// removed, so it may shrink further.
+/// Returns the scenario with a full mesh as its topology.
+/// A mesh [stays connected](Reason::keeps_connected) whichever nodes are removed, so it may shrink further.
 pub fn with_total_topology(scenario: &Scenario) -> Scenario {
     Scenario { topology: Topology::Total, topology_seed: None, edges: None, ..scenario.clone() }
 }

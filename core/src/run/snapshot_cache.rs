@@ -1,7 +1,7 @@
 //! A cache of cluster snapshots, so that reruns can skip their common prefix.
 //!
-//! A search asks for many reruns from one instant, and then moves to a later instant or bisects. So it needs only two snapshots: the
-//! current one, and an earlier one to resume from.
+//! A search asks for many reruns from one instant, and then moves to a later instant or bisects.
+//! So it needs only two snapshots: the current one, and an earlier one to resume from.
 
 use super::panics::catch_node_panic;
 use super::repeated_runs::SnapshotUnsupported;
@@ -17,7 +17,8 @@ type SimSnapshot<N, W> = (Time, Box<Sim<'static, N, W>>);
 pub(super) struct SnapshotCache<N: Node, W> {
     earlier: Option<SimSnapshot<N, W>>,
     latest: Option<SimSnapshot<N, W>>,
-    /// Earliest virtual time for which no snapshot could be taken. Snapshots at this time or later are not attempted.
+    /// Earliest virtual time for which no snapshot could be taken.
+    /// Snapshots at this time or later are not attempted.
     failed_at: Time,
 }
 

@@ -1,4 +1,5 @@
-//! Statistics of operations: how many had which outcome, in total and by name. The JSON keys are those of Jepsen's stats checker.
+//! Statistics of operations: how many had which outcome, in total and by name.
+//! The JSON keys are those of Jepsen's stats checker.
 
 use serde::Serialize;
 
@@ -12,7 +13,8 @@ use crate::workload::{Entry, EntryOf, Outcome, Phase, Reason, Verdict, Workload}
 /// Number of operations by outcome, as in Jepsen's stats checker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Tallies {
-    /// Whether at least one operation was ok. In `Stats::all`, whether that holds for every kind of operation.
+    /// Whether at least one operation was ok.
+    /// In `Stats::all`, whether that holds for every kind of operation.
     valid: bool,
     count: u64,
     ok_count: u64,

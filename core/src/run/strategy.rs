@@ -1,8 +1,10 @@
-//! Random storms for property tests of your own node. Failing storms are shrunk in the same way as by `rumormill shrink`.
+//! Random storms for property tests of your own node.
+//! Failing storms are shrunk in the same way as by `rumormill shrink`.
 //!
-//! Requires the feature `proptest`. As proptest's "minimal failing input", a storm prints its diagram, its verdict and a test that repeats it,
-//! and saves itself in `failures/`. If the judge reports a failure, the storm is shrunk immediately, to the smallest one that fails for the
-//! same reason. If only your own property fails, proptest shrinks the storm by testing the property again and again, up to its limit
+//! Requires the feature `proptest`. As proptest's "minimal failing input", a storm prints its diagram, its
+//! verdict and a test that repeats it, and saves itself in `failures/`. If the judge reports a failure, the
+//! storm is shrunk immediately, to the smallest one that fails for the same reason. If only your own property
+//! fails, proptest shrinks the storm by testing the property again and again, up to its limit
 //! `max_shrink_iters`. Some hundreds of iterations are needed.
 //!
 //! ```
@@ -71,11 +73,13 @@ pub struct Storms {
     template: Storm,
 }
 
-/// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults, varied settings and
-/// rare paths differ in each case. The first storm and any failing storm are run twice. The test panics if the two runs differ.
+/// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
+/// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
+/// The test panics if the two runs differ.
 ///
 /// # Panics
-/// If the text is not a valid scenario for the node. The message contains the error with its position, as from `rumormill check`.
+/// If the text is not a valid scenario for the node.
+/// The message contains the error with its position, as from `rumormill check`.
 #[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let written = Storm::from_scenario::<N>(scenario);
@@ -99,7 +103,8 @@ impl fmt::Debug for Storms {
 
 /// A scenario with all random choices written out.
 ///
-/// `{:?}` prints its scenario file. `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it in `failures/`.
+/// `{:?}` prints its scenario file.
+/// `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it in `failures/`.
 #[derive(Clone)]
 pub struct Storm {
     /// Its rare paths may still be random, because only a run shows their names.
@@ -111,7 +116,8 @@ pub struct Storm {
 }
 
 impl Storm {
-    /// Returns the storm of a scenario file with its own seed, such as one that a failing property has printed.
+    /// Returns the storm of a scenario file with its own seed, such as one that a failing property has
+    /// printed.
     ///
     /// # Panics
     /// If the text is not a valid scenario for the node.
@@ -153,7 +159,8 @@ impl fmt::Debug for Storm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Storm { protocol, node_type, .. } = self;
         let scenario = self.scenario();
-        // proptest uses the plain form for every case if it caches results, and for a comment in its file of failures.
+        // proptest uses the plain form for every case if it caches results, and for a comment in its file of
+        // failures.
         if !f.alternate() {
             return write!(f, "a scenario:\n{}", scenario.to_concise_json());
         }
@@ -185,7 +192,8 @@ impl Strategy for Storms {
     }
 }
 
-/// Returns the scenario with chains of faults at steps in place of its nemesis, for some seeds of one that reacts.
+/// Returns the scenario with chains of faults at steps in place of its nemesis, for some seeds of one that
+/// reacts.
 fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Scenario> {
     let nemesis =
         scenario.nemesis.as_ref().filter(|nemesis| nemesis.is_reactive() && nemesis.max_faults.is_none())?;
@@ -232,8 +240,9 @@ impl fmt::Debug for StormTree {
 }
 
 impl StormTree {
-    /// Begins to shrink a storm for which the test has failed. If the workload's judge fails the storm too, it is shrunk completely here.
-    /// Otherwise only the test can tell whether a candidate fails, so proptest must drive the search.
+    /// Begins to shrink a storm for which the test has failed. If the workload's judge fails the storm too,
+    /// it is shrunk completely here. Otherwise only the test can tell whether a candidate fails, so proptest
+    /// must drive the search.
     fn start_search(&self) -> StormSearch {
         let protocol = self.original.protocol;
         let scenario = self.original.scenario();
@@ -280,7 +289,8 @@ impl ValueTree for StormTree {
     fn complicate(&mut self) -> bool {
         match &mut self.search {
             StormSearch::NotStarted => false,
-            // The shrunk storm fails the judge but satisfies the property. Shrink the original again, guided by the property.
+            // The shrunk storm fails the judge but satisfies the property.
+            // Shrink the original again, guided by the property.
             StormSearch::ByJudge(_) => {
                 self.search = StormSearch::ByProperty(Box::new(Shrinker::for_protocol(
                     self.original.protocol,
@@ -368,7 +378,8 @@ mod tests {
         assert_eq!((storm.scenario().faults.len(), storm.scenario().members().present_count()), (0, 1));
     }
 
-    /// Panics on a rare path. It also checks that asking changes no random number, and that paths end with the storm.
+    /// Panics on a rare path.
+    /// It also checks that asking changes no random number, and that paths end with the storm.
     struct Fragile;
 
     impl Node for Fragile {
@@ -419,7 +430,8 @@ mod tests {
       "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "1s" }
     }"#;
 
-    /// Version 4655519 saved a failure as proptest does. Its seed must draw the same storm in all later versions.
+    /// Version 4655519 saved a failure as proptest does.
+    /// Its seed must draw the same storm in all later versions.
     #[test]
     fn a_saved_failure_of_a_released_version_is_drawn_again() {
         const FILE: &str =

@@ -1,4 +1,5 @@
-//! Builds the summary of a run from its history, its counters and the judge's verdict. Simulated and real runs share this code.
+//! Builds the summary of a run from its history, its counters and the judge's verdict.
+//! Simulated and real runs share this code.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -61,19 +62,23 @@ pub struct Summary {
     /// The failures and errors of external programs.
     #[doc(hidden)]
     pub programs: programs::ProgramIncidents,
-    /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or few responses.
+    /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or
+    /// few responses.
     pub warnings: Vec<String>,
-    /// The kind of each warning, by its text. A warning that has none is about the nodes, and is like no other.
+    /// The kind of each warning, by its text.
+    /// A warning that has none is about the nodes, and is like no other.
     #[doc(hidden)]
     pub warning_kinds: IndexMap<String, WarningKind>,
-    /// What each of the `warnings` is about, in their order. Version 0.1.3 had it in place of `warning_kinds`.
+    /// What each of the `warnings` is about, in their order.
+    /// Version 0.1.3 had it in place of `warning_kinds`.
     #[doc(hidden)]
     pub warning_topics: Vec<WarningTopic>,
     /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
     pub metrics: Vec<(Figure, Metric)>,
     /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
     pub times: Vec<Times>,
-    /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and whether they did in this run.
+    /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and whether they did in
+    /// this run.
     pub reached: Vec<(&'static str, bool)>,
     /// Figures of the workload, formatted for the report.
     pub rows: Vec<(&'static str, String)>,
@@ -85,7 +90,8 @@ pub struct Summary {
     /// Number of operations by name and outcome.
     #[doc(hidden)]
     pub stats: Stats,
-    /// Number of setup messages, such as `init` and `init_ok`, that Maelstrom would exchange with the nodes before the run.
+    /// Number of setup messages, such as `init` and `init_ok`, that Maelstrom would exchange with the nodes
+    /// before the run.
     pub greetings: u64,
     /// Counters of the simulator.
     pub counters: Counters,
@@ -99,7 +105,8 @@ pub struct Summary {
     pub faults: Vec<Fault>,
     /// For each fault, the number of messages that it dropped by cutting their links.
     pub cut_by: Vec<u64>,
-    /// Indices of the faults that met no message, input, sync or stall, ascending. `fault_effects` interprets them.
+    /// Indices of the faults that met no message, input, sync or stall, ascending.
+    /// `fault_effects` interprets them.
     #[doc(hidden)]
     pub untouched: Vec<usize>,
     /// Where the aimed faults have hit, for the shrinker.
@@ -113,7 +120,8 @@ pub struct Summary {
     pub settled: Time,
     /// Virtual time at the end of the run.
     pub ended: Time,
-    /// Digest of all events of the run. [`Digest::NONE`] if the run was in real time, or if hashing was turned off.
+    /// Digest of all events of the run.
+    /// [`Digest::NONE`] if the run was in real time, or if hashing was turned off.
     pub digest: Digest,
 }
 
@@ -125,8 +133,8 @@ impl Summary {
         self.rows.push(("invariants", "they alone decide, because clients asked nothing".to_owned()));
     }
 
-    /// Deals with what the judge did not see: fails the run if final answers are missing, and warns of everything else that was left out.
-    /// Returns the number of new warnings.
+    /// Deals with what the judge did not see: fails the run if final answers are missing, and warns of
+    /// everything else that was left out. Returns the number of new warnings.
     pub(super) fn check_coverage(&mut self, scenario: &Scenario) -> u64 {
         let earlier_count = self.warnings.len();
         let excused = require_final_answers(self, scenario);
@@ -150,11 +158,12 @@ impl Summary {
 
     /// Returns a short reason why the run fails, or `None` if it passes.
     ///
-    /// The reason names the judge and the kind of the worst problem, or the first violated bound. Runs that fail in the same way have the
-    /// same reason, so the shrinker can compare them. If the scenario expects a failure and the run passes, the bounds are ignored, because
-    /// they describe the expected failure.
+    /// The reason names the judge and the kind of the worst problem, or the first violated bound. Runs that
+    /// fail in the same way have the same reason, so the shrinker can compare them. If the scenario expects a
+    /// failure and the run passes, the bounds are ignored, because they describe the expected failure.
     ///
-    /// For a system, the reason also has the forbidden pattern that a log has matched, or the sentence of a check without its data.
+    /// For a system, the reason also has the forbidden pattern that a log has matched, or the sentence of a
+    /// check without its data.
     pub fn fingerprint(&self, scenario: &Scenario) -> Option<String> {
         let workload = &scenario.workload.name;
         let kind_or =
@@ -197,7 +206,8 @@ impl Summary {
     }
 
     /// Returns all figures by their JSON keys.
-    /// A figure such as `time_to_all_within_2s` is included only if it is `requested` or the scenario has a bound for it.
+    /// A figure such as `time_to_all_within_2s` is included only if it is `requested` or the scenario has a
+    /// bound for it.
     #[doc(hidden)]
     pub fn by_key<'a>(
         &self,
@@ -242,8 +252,9 @@ pub fn synopsis(summary: &Summary) -> Synopsis {
     })
 }
 
-/// Judges a history. The caller fills in the fields that describe the run itself, such as `faults`, `ended` and `digest`.
-/// If `requested` names some figures, the judge may omit all others, and [`Summary::workload`] is empty.
+/// Judges a history. The caller fills in the fields that describe the run itself, such as `faults`, `ended`
+/// and `digest`. If `requested` names some figures, the judge may omit all others, and [`Summary::workload`]
+/// is empty.
 pub fn summarize<W: Workload>(
     config: &W::Config,
     history: &[EntryOf<W>],
@@ -325,7 +336,8 @@ pub fn summarize_excusing<W: Workload>(
 /// A response of the wrong type: the node, the type of the request, and the type of the response.
 type WrongAnswer = (NodeId, &'static str, String);
 
-/// What a workload contributes to a summary. It has no type parameter, so the code that builds the summary is compiled only once.
+/// What a workload contributes to a summary.
+/// It has no type parameter, so the code that builds the summary is compiled only once.
 struct WorkloadResult {
     name: &'static str,
     declared_figures: &'static [Figure],
@@ -336,7 +348,8 @@ struct WorkloadResult {
     judged: Judged<String>,
     wrong_answers: Vec<Problem>,
     stats: Stats,
-    /// The last time at which a node learned something new, and the number of messages that had been sent by then.
+    /// The last time at which a node learned something new, and the number of messages that had been sent by
+    /// then.
     last_update: Option<(Time, u64)>,
 }
 
@@ -416,7 +429,8 @@ pub(super) fn passes<W: Workload>(
         && W::verdict(config, history, collector, run_context) == Verdict::Pass
 }
 
-/// Returns an operation's response if its type does not match the request, such as `read_ok` for a `broadcast`.
+/// Returns an operation's response if its type does not match the request, such as `read_ok` for a
+/// `broadcast`.
 fn response_of_wrong_type<W: Workload>(entry: &EntryOf<W>) -> Option<&W::Response> {
     let Outcome::Ok(response) = &entry.outcome else { return None };
     if W::answers(&entry.request, response) { None } else { Some(response) }

@@ -50,7 +50,8 @@ struct Recipe {
 }
 
 impl Recipe {
-    /// Returns the recipe with the faults that scripts have fired so far. No driver is locked while a handler runs.
+    /// Returns the recipe with the faults that scripts have fired so far.
+    /// No driver is locked while a handler runs.
     fn with_fired_faults(mut self) -> Recipe {
         if let Some(driver) = self.driver.take() {
             self.scenario.faults.extend(lock_driver(&driver).fired().iter().map(|fired| fired.fault.clone()));
@@ -115,8 +116,9 @@ impl Drop for Supervision {
     }
 }
 
-/// Spawns a thread, and waits until it runs. After a stack overflow, the standard library holds a lock without
-/// which no thread can start or end, so all that a report needs must run before the first handler does.
+/// Spawns a thread, and waits until it runs. After a stack overflow, the standard library holds a lock
+/// without which no thread can start or end, so all that a report needs must run before the first handler
+/// does.
 fn spawn_and_wait(stack_bytes: usize, work: Box<dyn FnOnce() + Send>) -> io::Result<Thread> {
     let started = Arc::new(Barrier::new(2));
     let of_thread = Arc::clone(&started);

@@ -1,6 +1,8 @@
-//! The message of a Rust test that fails: a test that repeats the run, its diagram, the verdict with its sentence, and the next commands.
+//! The message of a Rust test that fails: a test that repeats the run, its diagram, the verdict with its
+//! sentence, and the next commands.
 //!
-//! It needs nothing of the feature `cli`. A failing scenario is also saved in `failures/`, as the commands do.
+//! It needs nothing of the feature `cli`.
+//! A failing scenario is also saved in `failures/`, as the commands do.
 
 use std::path::{Path, PathBuf};
 
@@ -26,7 +28,8 @@ pub(super) fn is_failure(scenario: &Scenario, summary: &Summary) -> bool {
     summary.verdict != Verdict::Unknown && summary.fingerprint(scenario).is_some()
 }
 
-/// Returns the message for a scenario whose run [is a failure](is_failure), and saves the scenario. `node_type` is as code names it.
+/// Returns the message for a scenario whose run [is a failure](is_failure), and saves the scenario.
+/// `node_type` is as code names it.
 pub(super) fn describe_failure(
     protocol: &dyn Protocol,
     node_type: &str,
@@ -123,7 +126,8 @@ impl ScenarioFile {
         )
     }
 
-    /// Returns a property test for this run alone. Its body is missing, so it does not compile: an empty test would pass.
+    /// Returns a property test for this run alone.
+    /// Its body is missing, so it does not compile: an empty test would pass.
     #[cfg(any(test, feature = "proptest"))]
     pub(super) fn property_test(&self, node_type: &str) -> String {
         let (name, literal) = (&self.name, self.to_literal());
@@ -148,7 +152,8 @@ impl ScenarioFile {
         rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
     }
 
-    /// Returns the absolute path, because Cargo runs a test in the folder of its package, wherever the user is.
+    /// Returns the absolute path, because Cargo runs a test in the folder of its package, wherever the user
+    /// is.
     fn write(&self) -> std::io::Result<PathBuf> {
         let folder = std::path::absolute(Path::new("failures"))?;
         std::fs::create_dir_all(&folder)?;

@@ -1,4 +1,5 @@
-//! Implements [`Protocol`] for node types. This module is compiled again for each node type, so it holds little other code.
+//! Implements [`Protocol`] for node types.
+//! This module is compiled again for each node type, so it holds little other code.
 
 use std::borrow::Cow;
 
@@ -185,7 +186,8 @@ fn new_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario, setup: Setup<N>
     sim
 }
 
-/// Creates the workload's event collector, configured with the regions and without the nodes that fail permanently.
+/// Creates the workload's event collector, configured with the regions and without the nodes that fail
+/// permanently.
 fn new_collector<N: Node<Workload: Workload>>(scenario: &Scenario, members: &Members) -> CollectorOf<N> {
     let mut collector = N::Workload::witness(members);
     let removed = scenario.permanently_down();
@@ -198,7 +200,8 @@ fn new_collector<N: Node<Workload: Workload>>(scenario: &Scenario, members: &Mem
     collector
 }
 
-/// Maximum number of events that are processed after the end of a run, to find out whether the nodes stop sending.
+/// Maximum number of events that are processed after the end of a run, to find out whether the nodes stop
+/// sending.
 const MAX_EVENTS_AFTER_END: u64 = 1_000_000;
 
 type CollectorOf<N> = <<N as Node>::Workload as Workload>::Witness;
@@ -306,7 +309,8 @@ fn summarize_run<N: Node<Workload: Workload>>(
     (summary, recovery)
 }
 
-/// Checks whether a cluster has recovered from the faults of its run. This changes the run's results, so read them first.
+/// Checks whether a cluster has recovered from the faults of its run.
+/// This changes the run's results, so read them first.
 fn recover<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     load: &<N::Workload as Workload>::Config,
@@ -432,7 +436,8 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         /// Maximum number of nodes of a cluster that is copied. Each thread holds up to three copies.
         const MAX_SNAPSHOT_NODES: u32 = 100_000;
-        // Invariants and the count of bytes must see a run from its start, so such a run cannot resume from a snapshot.
+        // Invariants and the count of bytes must see a run from its start, so such a run cannot resume from a
+        // snapshot.
         let is_observed = self.scenario.measures_bytes() || !N::invariants().is_empty();
         if is_observed || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(SnapshotUnsupported);
@@ -465,7 +470,8 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     }
 }
 
-/// Returns the evidence for the problem that has just stopped a run. The final requests are sent at `settled`.
+/// Returns the evidence for the problem that has just stopped a run.
+/// The final requests are sent at `settled`.
 pub fn stop_evidence<N: Node, W: EventCollector<EventOf<N>>>(
     sim: &Sim<'_, N, W>,
     problem: &Problem,
@@ -553,7 +559,8 @@ pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
     FinishedRun { sim, problem, reached: invariants.reached() }
 }
 
-/// Runs a simulation until `is_done`, which is asked after each event. Returns the problem that has stopped it before that, if any.
+/// Runs a simulation until `is_done`, which is asked after each event.
+/// Returns the problem that has stopped it before that, if any.
 pub fn run_until<N: Node, W: EventCollector<EventOf<N>>>(
     sim: &mut Sim<'_, N, W>,
     max_events: u64,

@@ -1,7 +1,9 @@
-//! Warnings: reasons why a passing verdict proves little, such as faults without effect or clients without responses.
+//! Warnings: reasons why a passing verdict proves little, such as faults without effect or clients without
+//! responses.
 //!
-//! Saved scenarios expect `"warnings": 0`, and must keep passing when new warnings are added. The figure `warnings` therefore counts only those
-//! of the first release: faults and deviations without effect, and too few results. The figure `all_warnings` counts every warning.
+//! Saved scenarios expect `"warnings": 0`, and must keep passing when new warnings are added. The figure
+//! `warnings` therefore counts only those of the first release: faults and deviations without effect, and too
+//! few results. The figure `all_warnings` counts every warning.
 
 use std::fmt;
 use std::hash::Hash;
@@ -42,7 +44,8 @@ pub enum WarningTopic {
 pub struct WarningKind {
     /// What the warnings are about.
     pub topic: WarningTopic,
-    /// Whether they only say that a random kind of fault did nothing in this run. It may do so in other seeds.
+    /// Whether they only say that a random kind of fault did nothing in this run.
+    /// It may do so in other seeds.
     pub is_about_drawn_kind: bool,
     cause: u64,
 }
@@ -232,10 +235,12 @@ impl Summary {
         self.with_warnings(newer_warnings, scenario)
     }
 
-    /// Adds the warnings, and the figures `all_warnings` and `warnings`. The latter counts only the kinds of warnings of the first release.
-    /// `newer_warnings` says how many of the warnings that are already listed are of newer kinds.
+    /// Adds the warnings, and the figures `all_warnings` and `warnings`. The latter counts only the kinds of
+    /// warnings of the first release. `newer_warnings` says how many of the warnings that are already listed
+    /// are of newer kinds.
     ///
-    /// This is the last step of every engine, so it also fails a run in which nodes did not answer the final request.
+    /// This is the last step of every engine, so it also fails a run in which nodes did not answer the final
+    /// request.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
         newer_warnings += self.check_coverage(scenario);
         self.list_varied_settings(scenario);
@@ -279,7 +284,8 @@ impl Summary {
         self
     }
 
-    /// Returns the warnings about faults without effect, and how many of them the figure `warnings` does not count.
+    /// Returns the warnings about faults without effect, and how many of them the figure `warnings` does not
+    /// count.
     fn fault_warnings(&self, scenario: &Scenario) -> (Vec<Warning<'static>>, u64) {
         let (mut warnings, mut newer_count, mut nemesis_faults) = (Vec::new(), 0, Vec::new());
         for (index, (fault, effect)) in self.faults.iter().zip(fault_effects(self, scenario)).enumerate() {
@@ -307,7 +313,8 @@ impl Summary {
                 }
                 Some(_) => warn_by_kind(nemesis, &nemesis_faults, timing),
             };
-            // The first release warned once, and only if no fault of the nemesis had an effect. Any further warnings are newer ones.
+            // The first release warned once, and only if no fault of the nemesis had an effect.
+            // Any further warnings are newer ones.
             let is_counted =
                 |&(fault, cause): &(_, Option<_>)| cause.is_some_and(|cause| self.is_counted(fault, cause));
             let counted = u64::from(nemesis_faults.iter().all(is_counted));
@@ -319,7 +326,8 @@ impl Summary {
 
     /// Returns a warning about the first written fault that the time limit cuts short.
     fn find_shortened_fault(&self, scenario: &Scenario) -> Option<Warning<'static>> {
-        // A saved scenario lists its requests. Its faults were drawn or shrunk, so nobody has chosen their durations.
+        // A saved scenario lists its requests.
+        // Its faults were drawn or shrunk, so nobody has chosen their durations.
         if scenario.operations.is_some() {
             return None;
         }
@@ -331,7 +339,8 @@ impl Summary {
         })
     }
 
-    /// Returns whether the figure `warnings` counts this fault without effect. Stored scenarios bound that figure, so the answer is fixed.
+    /// Returns whether the figure `warnings` counts this fault without effect.
+    /// Stored scenarios bound that figure, so the answer is fixed.
     fn is_counted(&self, fault: &Fault, cause: NoEffectCause) -> bool {
         use NoEffectCause::{MissedSyncs, NoStalls, NodesAbsent, NodesIdle, NotBegun};
         match fault.fault {
@@ -366,7 +375,8 @@ impl Summary {
     }
 }
 
-/// Returns a warning for each fault kind of the nemesis that had no effect. In `faults`, each ineffective fault comes with the cause.
+/// Returns a warning for each fault kind of the nemesis that had no effect.
+/// In `faults`, each ineffective fault comes with the cause.
 fn warn_by_kind(
     nemesis: &Nemesis,
     faults: &[(&Fault, Option<NoEffectCause>)],
@@ -383,7 +393,8 @@ fn warn_by_kind(
             Some(Some(cause)) if causes().all(|cause| cause.is_some()) => {
                 warnings.push(Warning::IneffectiveKind { kind, count: causes().count() as u64, cause })
             }
-            // Either the nemesis is a swarm, which skips kinds on purpose, or some fault of this kind may have had an effect.
+            // Either the nemesis is a swarm, which skips kinds on purpose, or some fault of this kind may
+            // have had an effect.
             None | Some(_) => {}
         }
     }

@@ -1,7 +1,8 @@
 //! Finds the time at which the failure of a run became inevitable.
 //!
-//! The search repeats the run many times, switching to another seed at a given instant, and counts how often the run still fails in the same way.
-//! Operations and faults do not change, because they are drawn before the run. The caller provides the function that repeats a run.
+//! The search repeats the run many times, switching to another seed at a given instant, and counts how often
+//! the run still fails in the same way. Operations and faults do not change, because they are drawn before
+//! the run. The caller provides the function that repeats a run.
 
 use std::cmp::Reverse;
 use std::sync::atomic::AtomicBool;
@@ -68,9 +69,11 @@ impl Point {
 pub enum PointOfNoReturn {
     /// From the start: the run fails with every seed.
     FromTheStart,
-    /// At one instant. The two points are consecutive instants: reruns reseeded at the first often pass, and at the second rarely.
+    /// At one instant. The two points are consecutive instants: reruns reseeded at the first often pass, and
+    /// at the second rarely.
     At(Point, Point),
-    /// Between two instants. Reruns that are reseeded at the first point often pass; those reseeded at the second point rarely pass.
+    /// Between two instants. Reruns that are reseeded at the first point often pass; those reseeded at the
+    /// second point rarely pass.
     Between(Point, Point),
     /// Gradually, between two instants. No short interval accounts for half of the increase in failing runs.
     Gradually(Point, Point),
@@ -105,7 +108,8 @@ impl Observer for Instants {
 }
 
 impl Instants {
-    /// Returns the instant that is `steps` instants after `time`, or before it if `steps` is negative. Stays within the run.
+    /// Returns the instant that is `steps` instants after `time`, or before it if `steps` is negative.
+    /// Stays within the run.
     pub fn step_from(&self, time: Time, steps: isize) -> Time {
         let index = self.index_of(time);
         let last = self.0.len().saturating_sub(1);
@@ -127,10 +131,12 @@ impl Instants {
 
 /// Finds the time at which the failure of a run became inevitable.
 ///
-/// `instants` are the times of the run's events. `replay` repeats the run with another seed from a given time on. `on_point` is called for every
-/// measured point. The result depends only on `seed` and `budget`, not on the number of threads.
+/// `instants` are the times of the run's events. `replay` repeats the run with another seed from a given time
+/// on. `on_point` is called for every measured point. The result depends only on `seed` and `budget`, not on
+/// the number of threads.
 ///
-/// Once `stop` is set, no new run begins and the result is `None`. `on_point` has then received all measured points.
+/// Once `stop` is set, no new run begins and the result is `None`.
+/// `on_point` has then received all measured points.
 pub fn why(
     seed: u64,
     instants: &Instants,
@@ -142,7 +148,8 @@ pub fn why(
     why_on_threads(seed, instants, budget, stop, || &replay, on_point)
 }
 
-/// Like [`why`], but `new_replay` creates one replay function per thread, which can cache state between its runs.
+/// Like [`why`], but `new_replay` creates one replay function per thread, which can cache state between its
+/// runs.
 pub fn why_on_threads<F: FnMut(Reseed) -> ReplayOutcome>(
     seed: u64,
     instants: &Instants,
@@ -212,9 +219,11 @@ fn search(
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
 }
 
-/// Finds the neighbouring points between which failures rise most, and bisects that interval while one half still has 50 % of `total_rise`.
+/// Finds the neighbouring points between which failures rise most, and bisects that interval while one half
+/// still has 50 % of `total_rise`.
 ///
-/// `points` holds (instant index, point) pairs, and gets the newly measured ones. Returns `None` if the search was stopped.
+/// `points` holds (instant index, point) pairs, and gets the newly measured ones.
+/// Returns `None` if the search was stopped.
 fn bisect_steepest_step(
     points: &mut Vec<(usize, Point)>,
     total_rise: u32,
@@ -244,8 +253,8 @@ fn bisect_steepest_step(
     Some(if are_adjacent { PointOfNoReturn::At(low, high) } else { PointOfNoReturn::Between(low, high) })
 }
 
-/// Returns the period in which failure becomes likely. Over all `points` the number of failing samples grows by `rise`; the period covers
-/// the middle half of that growth.
+/// Returns the period in which failure becomes likely. Over all `points` the number of failing samples grows
+/// by `rise`; the period covers the middle half of that growth.
 fn gradual_range(points: &[(usize, Point)], rise: u32) -> PointOfNoReturn {
     let points = || points.iter().map(|(_, point)| *point);
     let first = points().next().expect("there is a first point");

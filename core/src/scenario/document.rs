@@ -1,7 +1,8 @@
 //! A JSON document that remembers the position of each part, so that errors can point to it.
 //!
-//! Any `Deserialize` type can be read from any [`Item`]. An error becomes a [`ScenarioError`] with the path of the key, its position and, for a
-//! misspelt word, the most similar valid word. This module does not know the scenario format.
+//! Any `Deserialize` type can be read from any [`Item`]. An error becomes a [`ScenarioError`] with the path
+//! of the key, its position and, for a misspelt word, the most similar valid word. This module does not know
+//! the scenario format.
 
 use std::borrow::Cow;
 
@@ -33,7 +34,8 @@ const MAX_NESTING: usize = 64;
 /// Maximum width of a line, in bytes, up to which [`Item::pretty`] writes a list or an object on one line.
 const MAX_LINE_WIDTH: usize = 116;
 
-/// Maximum length of the argument of `--set` in an error, in characters. Of a longer one only the key is named, so the reason stays in view.
+/// Maximum length of the argument of `--set` in an error, in characters.
+/// Of a longer one only the key is named, so the reason stays in view.
 const MAX_ASSIGNMENT_CHARS: usize = 60;
 
 /// A parsed JSON document with its text.
@@ -81,14 +83,16 @@ fn json_error_message(error: &serde_json::Error) -> String {
     text.split(" at line ").next().unwrap_or_default().to_owned()
 }
 
-/// Returns the line and the column of a byte offset. Both start at 1, and columns count characters. LF, CRLF and CR end a line.
+/// Returns the line and the column of a byte offset. Both start at 1, and columns count characters.
+/// LF, CRLF and CR end a line.
 fn line_and_column(text: &str, offset: usize) -> (usize, usize) {
     let before = &text[..text.floor_char_boundary(offset)];
     let line_breaks = before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
     (line_breaks + 1, before.chars().rev().take_while(|c| !"\n\r".contains(*c)).count() + 1)
 }
 
-/// Adds a position and, if possible, a hint to a syntax error. `json` is what was parsed: `text` after [`lenient::to_strict_json`].
+/// Adds a position and, if possible, a hint to a syntax error.
+/// `json` is what was parsed: `text` after [`lenient::to_strict_json`].
 fn syntax_error(name: &str, text: &str, json: &str, error: &serde_json::Error) -> ScenarioError {
     let line_start: usize =
         json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
@@ -126,7 +130,8 @@ impl Document {
         &self.root
     }
 
-    /// Reads the value at a path as `T`, or returns `None` if there is no such value. The path of the root is "".
+    /// Reads the value at a path as `T`, or returns `None` if there is no such value.
+    /// The path of the root is "".
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> Option<Result<T, ScenarioError>> {
         let with_path = |error: ScenarioError| if path.is_empty() { error } else { error.under_key(path) };
         Some(self.root.find(path)?.read().map_err(|error| self.locate_error(with_path(error))))
@@ -162,7 +167,8 @@ impl Document {
         self.root.set_path(&keys, value).map_err(|error| error.with_position(&position))
     }
 
-    /// Returns a copy with each (path, JSON text) of `values` applied. A new value keeps the position of the old one, for error messages.
+    /// Returns a copy with each (path, JSON text) of `values` applied.
+    /// A new value keeps the position of the old one, for error messages.
     pub(crate) fn with_values(&self, values: &[(String, String)]) -> Document {
         let mut document = self.clone();
         for (path, json) in values {
@@ -170,13 +176,15 @@ impl Document {
             let mut item = Document::parse("", json).expect("the new value is valid JSON").root;
             item.set_origin(&origin);
             let keys: Vec<&str> = path.split('.').collect();
-            // This fails only below a key with a dot. No such key is valid, so reading the scenario reports it.
+            // This fails only below a key with a dot.
+            // No such key is valid, so reading the scenario reports it.
             _ = document.root.set_path(&keys, item);
         }
         document
     }
 
-    /// Records which option set the value at each path, such as `("seed", "--seed")`, so that errors in the value name that option.
+    /// Records which option set the value at each path, such as `("seed", "--seed")`, so that errors in the
+    /// value name that option.
     pub fn set_option_origins(&mut self, options: &[(&str, &'static str)]) {
         for (path, option) in options {
             let item = path.split('.').try_fold(&mut self.root, |item, key| item.field_mut(key));
@@ -197,7 +205,8 @@ impl Document {
 
     crate::former_name!(leave_out => remove_key(self: &mut Self, key: &str));
 
-    /// Removes all keys that have the same value in `base`, from the root object and from the objects at these paths.
+    /// Removes all keys that have the same value in `base`, from the root object and from the objects at
+    /// these paths.
     pub fn remove_keys_equal_to(&mut self, base: &Document, paths: &[&str]) {
         self.root.remove_equal_fields(&base.root);
         for path in paths {
@@ -209,7 +218,8 @@ impl Document {
 
     crate::former_name!(leave_out_what_is_in => remove_keys_equal_to(self: &mut Self, base: &Document, paths: &[&str]));
 
-    /// Adds a position to an error. If the invalid value's own position is unknown, uses the deepest existing key on the error's path.
+    /// Adds a position to an error.
+    /// If the invalid value's own position is unknown, uses the deepest existing key on the error's path.
     pub fn locate_error(&self, mut error: ScenarioError) -> ScenarioError {
         let mut deepest = &self.root;
         for key in error.path.split('.') {
@@ -234,7 +244,8 @@ impl Document {
 }
 
 impl Item {
-    /// Deserializes the value as `T`. An optional key counts as missing if its value is null and its type has no null.
+    /// Deserializes the value as `T`.
+    /// An optional key counts as missing if its value is null and its type has no null.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, ScenarioError> {
         let mut value = WithoutNulls::new(self);
         loop {
@@ -363,7 +374,8 @@ impl Item {
         text + "\n"
     }
 
-    /// Appends indented JSON to `text`. `key_width` is the length of the key that is already on the current line.
+    /// Appends indented JSON to `text`.
+    /// `key_width` is the length of the key that is already on the current line.
     fn write_pretty(&self, depth: usize, key_width: usize, text: &mut String) {
         let line = self.json();
         let (open, close, children): (_, _, Vec<(String, &Item)>) = match &self.kind {

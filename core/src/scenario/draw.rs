@@ -1,6 +1,8 @@
-//! Turns a checked scenario into the input of the simulator. Everything that the file leaves open is drawn from the seed.
+//! Turns a checked scenario into the input of the simulator.
+//! Everything that the file leaves open is drawn from the seed.
 //!
-//! Operations, faults and final reads use separate random streams, so a change of one does not affect the others.
+//! Operations, faults and final reads use separate random streams, so a change of one does not affect the
+//! others.
 
 use std::sync::Arc;
 
@@ -36,7 +38,8 @@ pub struct ClientSchedule<Q> {
 }
 
 impl Scenario {
-    /// Returns the faults of the file, then those that the nemesis draws for `time_limit` after the warm-up. No random choice is left open.
+    /// Returns the faults of the file, then those that the nemesis draws for `time_limit` after the warm-up.
+    /// No random choice is left open.
     pub fn drawn_faults(&self, time_limit: Span) -> Vec<Fault> {
         let members = self.members();
         // For each start time, the number of faults seen so far that start then.
@@ -61,10 +64,12 @@ impl Scenario {
         self.nemesis.as_ref().is_some_and(|nemesis| nemesis.reacts_with(self.seed))
     }
 
-    /// Returns the complete input of the simulator. Everything that the file leaves open is drawn from the seed.
+    /// Returns the complete input of the simulator.
+    /// Everything that the file leaves open is drawn from the seed.
     ///
     /// # Panics
-    /// If the scenario was not checked with [`validate_and_fill_defaults`](Scenario::validate_and_fill_defaults).
+    /// If the scenario was not checked with
+    /// [`validate_and_fill_defaults`](Scenario::validate_and_fill_defaults).
     #[doc(hidden)]
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
         Setup {
@@ -102,7 +107,8 @@ impl Scenario {
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
         let mut operations = Vec::new();
-        // Stays `None` if the file or the group weights choose each request's node, because no other node's client may then send it.
+        // Stays `None` if the file or the group weights choose each request's node, because no other node's
+        // client may then send it.
         let mut assignment = None;
         if let Some(explicit) = &self.operations {
             for operation in explicit {
@@ -136,7 +142,8 @@ impl Scenario {
         ClientSchedule { operations, when_busy: self.when_busy(assignment), storm_end }
     }
 
-    /// Returns what happens to a request whose client still waits. `assignment` is `None` if requests are bound to their nodes.
+    /// Returns what happens to a request whose client still waits.
+    /// `assignment` is `None` if requests are bound to their nodes.
     fn when_busy(&self, assignment: Option<ClientAssignment>) -> WhenBusy {
         match (assignment, self.profile) {
             (None | Some(ClientAssignment::InTurn), Profile::Ideal) => WhenBusy::StandIn,
@@ -178,7 +185,8 @@ impl Scenario {
         }
     }
 
-    /// Returns the network with the links between regions, the latencies of edges and the bandwidth of groups.
+    /// Returns the network with the links between regions, the latencies of edges and the bandwidth of
+    /// groups.
     fn resolved_network(&self) -> NetworkConfig {
         NetworkConfig {
             regions: self.regions.as_ref().map(|regions| Arc::new(regions.links(self.nodes))),
@@ -188,7 +196,8 @@ impl Scenario {
         }
     }
 
-    /// Returns the time, client and node of each final read: one for each live node, in random order and at least 1 ns apart.
+    /// Returns the time, client and node of each final read: one for each live node, in random order and at
+    /// least 1 ns apart.
     fn schedule_final_reads(&self, members: &Members, start: Time) -> Vec<(Time, ClientId, NodeId)> {
         // Absent nodes are shuffled too, so that removing a node does not change the order of the others.
         let mut order: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
@@ -204,7 +213,8 @@ impl Scenario {
     }
 }
 
-/// Parses the settings of a protocol or a workload. This cannot fail, because the scenario was checked before.
+/// Parses the settings of a protocol or a workload.
+/// This cannot fail, because the scenario was checked before.
 pub(super) fn parse_config<T: DeserializeOwned>(choice: &Choice) -> T {
     let document = Document::parse("the settings", &choice.config.0).expect(ALREADY_VALIDATED);
     document.root().read().expect(ALREADY_VALIDATED)

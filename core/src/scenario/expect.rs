@@ -1,4 +1,5 @@
-//! The expected results of a run: a verdict, bounds on figures, and a digest. This module does not know the names of figures.
+//! The expected results of a run: a verdict, bounds on figures, and a digest.
+//! This module does not know the names of figures.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -22,15 +23,17 @@ use crate::workload::Verdict;
 pub struct Expect {
     /// The expected strict verdict. `None` means pass.
     pub verdict: Option<Verdict>,
-    /// Bounds on figures, by figure name. The names are checked later, when the workload is known. Until then a parse error is only
-    /// stored, so that `"verdcit": "pass"` is reported as an unknown name and not as an invalid bound.
+    /// Bounds on figures, by figure name. The names are checked later, when the workload is known. Until then
+    /// a parse error is only stored, so that `"verdcit": "pass"` is reported as an unknown name and not as an
+    /// invalid bound.
     pub bounds: Bounds,
-    /// Bounds that check whether the storm, the phase with load and faults, had an effect. They say nothing about the protocol, so runs
-    /// with other seeds and searches for failures ignore them.
+    /// Bounds that check whether the storm, the phase with load and faults, had an effect.
+    /// They say nothing about the protocol, so runs with other seeds and searches for failures ignore them.
     pub storm: Bounds,
     /// The expected digest. It is compared only if no option of the command line changes the scenario.
     pub digest: Option<String>,
-    /// The [engine](crate::sim::ENGINE) version that produced the digest. The digest is compared only if this program has the same version.
+    /// The [engine](crate::sim::ENGINE) version that produced the digest.
+    /// The digest is compared only if this program has the same version.
     pub engine: Option<u32>,
 }
 
@@ -92,8 +95,8 @@ impl Relation {
 }
 
 impl Bound {
-    /// Returns whether a figure satisfies the bound. Returns `false` if the figure has no value, or if one of the two is a
-    /// duration and the other a number.
+    /// Returns whether a figure satisfies the bound.
+    /// Returns `false` if the figure has no value, or if one of the two is a duration and the other a number.
     pub fn is_satisfied_by(&self, metric: Metric) -> bool {
         match (metric, self.limit) {
             // `Never` is the time until an event that did not happen. It counts as longer than any limit.

@@ -1,4 +1,5 @@
-//! The neighbour graph of a scenario: the listed `edges`, or else its topology, which may be drawn from `topology_seed`.
+//! The neighbour graph of a scenario: the listed `edges`, or else its topology, which may be drawn from
+//! `topology_seed`.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -19,7 +20,8 @@ pub enum TopologySeed {
 }
 
 impl Scenario {
-    /// Returns the seed from which the graph is drawn. `None` if the graph is not random, or if `topology_seed` is not set.
+    /// Returns the seed from which the graph is drawn.
+    /// `None` if the graph is not random, or if `topology_seed` is not set.
     #[doc(hidden)]
     pub fn graph_seed(&self) -> Option<u64> {
         match self.topology_seed.filter(|_| self.has_random_graph())? {
@@ -34,7 +36,8 @@ impl Scenario {
         self.has_random_graph() && self.topology_seed != Some(TopologySeed::Run)
     }
 
-    /// Returns the neighbours of all nodes if `edges` or a seed determines them. `None` if the topology alone does.
+    /// Returns the neighbours of all nodes if `edges` or a seed determines them.
+    /// `None` if the topology alone does.
     pub(crate) fn explicit_adjacency(&self) -> Option<Adjacency> {
         match &self.edges {
             Some(edges) => Some(edges.adjacency(&self.members())),

@@ -1,6 +1,8 @@
-//! Groups: kinds of nodes, such as servers and home computers, each with a bandwidth and a share of the client requests.
+//! Groups: kinds of nodes, such as servers and home computers, each with a bandwidth and a share of the
+//! client requests.
 //!
-//! Groups are independent of regions, which are places. The simulator knows no groups: it gets the bandwidth of each node.
+//! Groups are independent of regions, which are places.
+//! The simulator knows no groups: it gets the bandwidth of each node.
 
 use std::sync::Arc;
 
@@ -15,17 +17,20 @@ use crate::base::rng::Key;
 use crate::sim::bandwidth::NodeRates;
 use crate::sim::fault::Group;
 
-/// A kind of nodes. Write either `nodes` or `share`. A node is in at most one group; nodes in no group have the defaults.
+/// A kind of nodes. Write either `nodes` or `share`.
+/// A node is in at most one group; nodes in no group have the defaults.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NodeGroup {
     /// The nodes of the group: names, regions, or "rest" for all nodes that are in no other group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<Group>,
-    /// The share of all nodes that are in the group, from 0 to 1. They are drawn from the seed, among the nodes that no group names.
+    /// The share of all nodes that are in the group, from 0 to 1.
+    /// They are drawn from the seed, among the nodes that no group names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub share: Option<Chance>,
-    /// What each of these nodes can send, such as "50Mbit/s". Without this key, `network.bandwidth.node` applies.
+    /// What each of these nodes can send, such as "50Mbit/s".
+    /// Without this key, `network.bandwidth.node` applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub up: Option<BitRate>,
     /// What each of these nodes can receive. Without this key, there is no limit.
@@ -78,7 +83,8 @@ pub(super) fn find_problem(groups: &[NodeGroup], seed: u64, members: &Members) -
         .then(|| (String::new(), "`clients` is 0 for all nodes; give some of them a weight".to_owned()))
 }
 
-/// Returns the group index of each node. Absent nodes take part in the draw, so that removing a node does not regroup the others.
+/// Returns the group index of each node.
+/// Absent nodes take part in the draw, so that removing a node does not regroup the others.
 fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option<usize>> {
     let mut assignment = vec![None; node_count as usize];
     for (index, group) in groups.iter().enumerate() {
@@ -117,7 +123,8 @@ pub(crate) fn nodes_without_clients(scenario: &Scenario) -> Vec<NodeId> {
     scenario.members().iter().filter(|node| client_weight(groups, assignment[node.index()]) == 0).collect()
 }
 
-/// Returns the groups with each `share` replaced by the list of nodes drawn for it. Groups that get no node are left out.
+/// Returns the groups with each `share` replaced by the list of nodes drawn for it.
+/// Groups that get no node are left out.
 pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
     if scenario.groups.iter().all(|group| group.share.is_none()) {
         return scenario.groups.clone();
@@ -169,7 +176,8 @@ impl ClientWeights {
         (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.client_count(), key })
     }
 
-    /// Draws a node for operation `index`, and one of that node's clients. Keeps the `scheduled` client if the node has none.
+    /// Draws a node for operation `index`, and one of that node's clients.
+    /// Keeps the `scheduled` client if the node has none.
     pub(super) fn draw_target(&self, index: usize, scheduled: ClientId) -> (ClientId, NodeId) {
         let mut stream = self.key.with(index as u64).stream();
         let point = stream.below(self.running_totals.last().copied().unwrap_or(1));

@@ -1,6 +1,7 @@
 //! Links between nodes that a scenario lists itself, each with or without a latency.
 //!
-//! This module reads no file. The command line replaces the name of a file by its links before the scenario is parsed.
+//! This module reads no file.
+//! The command line replaces the name of a file by its links before the scenario is parsed.
 
 use std::borrow::Cow;
 
@@ -19,7 +20,8 @@ pub struct Links(pub(crate) Vec<Link>);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Link {
     pub(crate) ends: [NodeId; 2],
-    /// The time that a message takes in each direction. If `None`, that of the regions or of the network applies.
+    /// The time that a message takes in each direction.
+    /// If `None`, that of the regions or of the network applies.
     pub(crate) latency: Option<Span>,
 }
 
@@ -44,7 +46,8 @@ impl Links {
         Links(self.0.iter().map(|link| Link { latency: None, ..*link }).collect())
     }
 
-    /// Finds the first pair with an unknown node or a self-loop. Returns its path, relative to `edges`, and a description.
+    /// Finds the first pair with an unknown node or a self-loop.
+    /// Returns its path, relative to `edges`, and a description.
     pub(super) fn find_problem(&self, members: &Members) -> Option<(String, String)> {
         for (index, Link { ends: pair, .. }) in self.0.iter().enumerate() {
             let last_id = members.id_count() - 1;

@@ -1,6 +1,8 @@
-//! Settings of the load that each seed draws. One anomaly needs long transactions on a few keys, another many clients.
+//! Settings of the load that each seed draws.
+//! One anomaly needs long transactions on a few keys, another many clients.
 //!
-//! The scenario keeps the ranges, so its seed can be changed freely. The values are drawn whenever the settings are read.
+//! The scenario keeps the ranges, so its seed can be changed freely.
+//! The values are drawn whenever the settings are read.
 
 use std::borrow::Cow;
 
@@ -34,7 +36,8 @@ pub struct LoadRanges {
     /// Replaces the number of clients.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub concurrency: Option<Bounds>,
-    /// The number of consecutive requests that are sent almost at once, so that they overlap even at a low rate.
+    /// The number of consecutive requests that are sent almost at once, so that they overlap even at a low
+    /// rate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub batch: Option<Bounds>,
     /// Replaces the workload's operations per second.
@@ -115,7 +118,8 @@ impl Scenario {
         bounds.map(|bounds| draw(self.seed, CONCURRENCY, bounds)).or(self.concurrency)
     }
 
-    /// Moves each of these ascending times of requests close to the first one of its batch. Their order stays.
+    /// Moves each of these ascending times of requests close to the first one of its batch.
+    /// Their order stays.
     #[doc(hidden)]
     pub fn gather_batches<'a>(&self, times: impl Iterator<Item = &'a mut Time>) {
         let Some(bounds) = self.load_ranges.and_then(|ranges| ranges.batch) else { return };
@@ -140,7 +144,8 @@ impl Scenario {
         ))
     }
 
-    /// Checks that the workload has each varied setting, and accepts its bounds. The workload's defaults must be filled in.
+    /// Checks that the workload has each varied setting, and accepts its bounds.
+    /// The workload's defaults must be filled in.
     pub(super) fn load_ranges_error<W: Workload>(&self) -> Option<ScenarioError> {
         let mut settings = self.load_ranges?.settings().filter(|(key, _)| !OWN_KEYS.contains(key));
         let check = |key, value| {

@@ -1,7 +1,8 @@
 //! The scenario file: its format, strict parsing, validation and writing.
 //!
-//! A scenario names a protocol and a workload. The settings of both stay JSON text here, because this module does not know their types.
-//! [`Scenario::setup`] draws everything that the file leaves open from the seed, so the simulator receives plain data.
+//! A scenario names a protocol and a workload. The settings of both stay JSON text here, because this module
+//! does not know their types. [`Scenario::setup`] draws everything that the file leaves open from the seed,
+//! so the simulator receives plain data.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -88,8 +89,8 @@ pub struct Scenario {
     #[serde(deserialize_with = "deserialize_node_count", serialize_with = "u32::serialize")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub nodes: u32,
-    /// What n0, n1 and so on stand for, such as ["Oslo", "Rome"]. Faults, links, regions and operations can use these names, and reports
-    /// say which node is which. A file in `edges` brings its own names.
+    /// What n0, n1 and so on stand for, such as ["Oslo", "Rome"]. Faults, links, regions and operations can
+    /// use these names, and reports say which node is which. A file in `edges` brings its own names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
     /// Nodes to leave out. The other nodes keep their names.
@@ -99,20 +100,23 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub regions: Option<Regions>,
-    /// Kinds of nodes, with their own bandwidth and their own part of the clients' requests. Without this key, all nodes are alike.
+    /// Kinds of nodes, with their own bandwidth and their own part of the clients' requests.
+    /// Without this key, all nodes are alike.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<NodeGroup>,
-    /// The protocol with its settings, such as { "gossip": { "fanout": 3 } }. It can be left out if `--bin` replaces it.
+    /// The protocol with its settings, such as { "gossip": { "fanout": 3 } }. It can be left out if `--bin`
+    /// replaces it.
     pub protocol: Choice,
     /// The topology that is announced to the nodes: which nodes are neighbours.
     #[serde(default)]
     pub topology: Topology,
-    /// The seed of a random topology: "run" for another graph with each seed, or a number for a fixed graph. Without this key, the graph
-    /// depends only on the number of nodes.
+    /// The seed of a random topology: "run" for another graph with each seed, or a number for a fixed graph.
+    /// Without this key, the graph depends only on the number of nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topology_seed: Option<TopologySeed>,
-    /// Pairs of neighbours in place of a topology, each with or without a latency, such as [["n0", "n1"], ["n1", "n2", "80ms"]]. Or the name of
-    /// a file: a table of links, GML, GraphML, GEXF, Pajek or JSON. { "file": "net.gml", "latency": "cost", "unit": "s" } chooses its latencies.
+    /// Pairs of neighbours in place of a topology, each with or without a latency, such as [["n0", "n1"],
+    /// ["n1", "n2", "80ms"]]. Or the name of a file: a table of links, GML, GraphML, GEXF, Pajek or JSON. {
+    /// "file": "net.gml", "latency": "cost", "unit": "s" } chooses its latencies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<links::Links>")]
     #[doc(hidden)]
@@ -131,7 +135,8 @@ pub struct Scenario {
     pub profile: Profile,
     /// The workload with its settings, such as { "broadcast": { "rate": 10.0, "time_limit": "20s" } }.
     pub workload: Choice,
-    /// Time before the first request and the first fault of the nemesis, for example to let the nodes find each other.
+    /// Time before the first request and the first fault of the nemesis, for example to let the nodes find
+    /// each other.
     #[serde(default, skip_serializing_if = "Span::is_zero")]
     pub warmup: Span,
     /// Number of clients that take turns. By default, as many as nodes.
@@ -142,8 +147,8 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub load_ranges: Option<LoadRanges>,
-    /// How long a client waits for a response. Without this key, 5 s. Only in the profile "maelstrom", clients of lin-kv wait ten times as long as
-    /// a message takes, and at least 1 s, as in Maelstrom.
+    /// How long a client waits for a response. Without this key, 5 s. Only in the profile "maelstrom",
+    /// clients of lin-kv wait ten times as long as a message takes, and at least 1 s, as in Maelstrom.
     #[serde(default = "default_client_timeout")]
     pub timeout: Span,
     /// The requests of clients. Without this key, the workload draws them from the seed.
@@ -155,23 +160,28 @@ pub struct Scenario {
     /// Additional faults that are drawn from the seed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nemesis: Option<Nemesis>,
-    /// Single faults that are injected at one message or at one input of a node. The command `explore` finds faults that make a run fail.
+    /// Single faults that are injected at one message or at one input of a node.
+    /// The command `explore` finds faults that make a run fail.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deviations: Vec<Deviation>,
-    /// Time without load and faults, between the end of the storm (the phase with load and faults) and the final reads.
+    /// Time without load and faults, between the end of the storm (the phase with load and faults) and the
+    /// final reads.
     #[serde(default = "default_settle_time")]
     pub settle: Span,
-    /// Whether to measure messages in bytes: the lines that `serve` would write, or that an external program prints. A run then takes about twice as long.
+    /// Whether to measure messages in bytes: the lines that `serve` would write, or that an external program
+    /// prints. A run then takes about twice as long.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bytes: bool,
     /// Maximum number of events. A run that reaches it fails.
     #[serde(default = "default_max_events")]
     pub max_events: u64,
-    /// The date at which the clocks of a program begin, in UTC, such as "2030-05-17" or "2030-05-17T08:30:00Z". Without this key,
-    /// 2037-01-01; but with `--sockets` the command line sets it to the coming midnight, so that certificates are valid.
+    /// The date at which the clocks of a program begin, in UTC, such as "2030-05-17" or
+    /// "2030-05-17T08:30:00Z". Without this key, 2037-01-01; but with `--sockets` the command line sets it to
+    /// the coming midnight, so that certificates are valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub start_date: Option<Date>,
-    /// The roles, checks and settings of the system file that runs the scenario. Commands take them from that file.
+    /// The roles, checks and settings of the system file that runs the scenario.
+    /// Commands take them from that file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub system: Option<system::SystemChoices>,
@@ -179,7 +189,8 @@ pub struct Scenario {
     #[serde(default)]
     #[doc(hidden)]
     pub expect: Expect,
-    /// The name of the external program that replaces the protocol, for reports. Scenario files cannot set it.
+    /// The name of the external program that replaces the protocol, for reports.
+    /// Scenario files cannot set it.
     // The key `tested_program` is only checked here. The command line reads and writes it.
     #[serde(rename = "tested_program", default, skip_serializing, deserialize_with = "saved_program::check")]
     #[schemars(
@@ -235,7 +246,8 @@ fn deserialize_node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     deserializer.deserialize_u64(NodeCountVisitor)
 }
 
-/// A protocol or a workload with its settings, written as an object with one key: `{ "gossip": { "fanout": 3 } }`.
+/// A protocol or a workload with its settings, written as an object with one key:
+/// `{ "gossip": { "fanout": 3 } }`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice {
     /// Name of the protocol or workload.
@@ -339,7 +351,8 @@ impl Scenario {
         Err(document.locate_error(ScenarioError::at(path, text)))
     }
 
-    /// Returns an error if the scenario lets threads stall, for nodes that are not traced. `advice` says what to do.
+    /// Returns an error if the scenario lets threads stall, for nodes that are not traced.
+    /// `advice` says what to do.
     #[doc(hidden)]
     pub fn reject_stalls(&self, document: &Document, advice: &str) -> Result<(), ScenarioError> {
         let needs_threads = |fault: &FaultKind| match fault {
@@ -351,7 +364,8 @@ impl Scenario {
         Err(document.locate_error(ScenarioError::at(path, text)))
     }
 
-    /// Returns the path of the first listed fault that `is_fault` accepts, or else that of the nemesis if `is_kind` accepts one of its kinds.
+    /// Returns the path of the first listed fault that `is_fault` accepts, or else that of the nemesis if
+    /// `is_kind` accepts one of its kinds.
     fn find_fault(
         &self,
         is_fault: fn(&FaultKind) -> bool,
@@ -373,7 +387,8 @@ impl Scenario {
         }
     }
 
-    /// Returns whether message sizes are measured: if `bytes` is set, if values have a size, or if `expect` has a bound on a `bytes_*` figure.
+    /// Returns whether message sizes are measured: if `bytes` is set, if values have a size, or if `expect`
+    /// has a bound on a `bytes_*` figure.
     pub fn measures_bytes(&self) -> bool {
         let has_bound = || self.expect.bounds.iter().any(|(name, _)| name.starts_with("bytes_"));
         self.bytes || has_bound() || self.value_sizes().is_some()
@@ -424,7 +439,8 @@ impl Scenario {
         let minimal = Document::parse("a minimal scenario", MINIMAL_SCENARIO)
             .and_then(|document| Scenario::read(&document));
         let mut defaults = minimal.expect("the minimal scenario is valid");
-        // Keys that equal those of `defaults` are left out. To keep `seed`, `nodes` and `format`, make them differ.
+        // Keys that equal those of `defaults` are left out.
+        // To keep `seed`, `nodes` and `format`, make them differ.
         (defaults.seed, defaults.nodes, defaults.format) = (!self.seed, 0, 0);
         defaults.timeout = self.default_timeout();
         let mut document = self.to_document();

@@ -1,6 +1,7 @@
 //! Names that stand for nodes: those of regions and roles, and those that `names` gives to single nodes.
 //!
-//! They are replaced by their nodes before the document is parsed as a scenario, so the simulator knows only n0, n1 and so on.
+//! They are replaced by their nodes before the document is parsed as a scenario, so the simulator knows only
+//! n0, n1 and so on.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -98,7 +99,8 @@ fn list_operation_nodes(document: &Document) -> Vec<String> {
     paths.take_while(|path| document.root().find(path).is_some()).collect()
 }
 
-/// Finds names in `value` recursively. For each value that contains one, appends its path and its expanded JSON to `changes`.
+/// Finds names in `value` recursively.
+/// For each value that contains one, appends its path and its expanded JSON to `changes`.
 fn collect_replacements(
     value: &Value,
     path: &str,

@@ -1,4 +1,5 @@
-//! Regions: named parts of the cluster, such as data centres, with the time that a message takes between them.
+//! Regions: named parts of the cluster, such as data centres, with the time that a message takes between
+//! them.
 
 use std::collections::BTreeMap;
 
@@ -14,11 +15,13 @@ use crate::sim::regions::{RegionLink, RegionLinks};
 
 mod cloud;
 
-/// Named parts of the cluster, with the time that a message takes within and between them. A node in no region has the latency of `network`.
+/// Named parts of the cluster, with the time that a message takes within and between them.
+/// A node in no region has the latency of `network`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Regions {
-    /// The nodes of each region, by the name of the region. Faults and links can name a region instead of its nodes.
+    /// The nodes of each region, by the name of the region.
+    /// Faults and links can name a region instead of its nodes.
     pub nodes: BTreeMap<String, NodeSet>,
     /// Round-trip time between two nodes of a region. A message takes half of it.
     #[serde(default = "default_round_trip_within")]
@@ -32,12 +35,13 @@ pub struct Regions {
     /// Probability that a message between regions is lost. Without this key, the loss of `network` applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub loss: Option<Chance>,
-    /// The cloud region in which each region is, such as { "eu": "eu-west-1" }, or its name in the file of `round_trips`. Without a measurement,
-    /// the round-trip time is estimated from the distance, and is often too short: 4 ms, and 1 ms for each 75 km.
+    /// The cloud region in which each region is, such as { "eu": "eu-west-1" }, or its name in the file of
+    /// `round_trips`. Without a measurement, the round-trip time is estimated from the distance, and is often
+    /// too short: 4 ms, and 1 ms for each 75 km.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub places: BTreeMap<String, String>,
-    /// Measured round-trip times, such as { "eu": { "us": "75ms" } }, or the name of a CSV or JSON file with a matrix of them. A value also
-    /// applies to the opposite direction, unless that has its own.
+    /// Measured round-trip times, such as { "eu": { "us": "75ms" } }, or the name of a CSV or JSON file with
+    /// a matrix of them. A value also applies to the opposite direction, unless that has its own.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "round_trips_schema")]
     pub round_trips: BTreeMap<String, BTreeMap<String, Span>>,
@@ -83,7 +87,8 @@ const fn default_round_trip_between() -> Span {
     Span::from_millis(80)
 }
 
-/// Estimates the round-trip time as 4 ms plus 1 ms per 75 km. Straight fibre would take 1 ms per 100 km, but real routes are longer.
+/// Estimates the round-trip time as 4 ms plus 1 ms per 75 km.
+/// Straight fibre would take 1 ms per 100 km, but real routes are longer.
 fn estimate_round_trip(kilometres: f64) -> Span {
     Span::from_nanos(4_000_000 + (kilometres / 75.0 * 1e6) as u64)
 }
@@ -205,7 +210,8 @@ impl Regions {
         })
     }
 
-    /// Returns `pairs` by their regions, in both orders. If two entries name the same regions, the later one applies.
+    /// Returns `pairs` by their regions, in both orders.
+    /// If two entries name the same regions, the later one applies.
     fn pairs_by_names(&self) -> BTreeMap<(&str, &str), &RegionPair> {
         let mut pairs = BTreeMap::new();
         for pair in &self.pairs {
@@ -232,7 +238,8 @@ impl Regions {
         estimates
     }
 
-    /// Returns the round-trip time of two regions: from their `pair`, or else from `round_trips`, from `places`, or from the defaults.
+    /// Returns the round-trip time of two regions: from their `pair`, or else from `round_trips`, from
+    /// `places`, or from the defaults.
     fn round_trip(&self, from: &str, to: &str, pair: Option<&RegionPair>) -> RoundTrip {
         let estimate = |kilometres| RoundTrip::Estimated(estimate_round_trip(kilometres));
         let measured = |from: &str, to: &str| self.round_trips.get(from)?.get(to).copied();
@@ -266,7 +273,8 @@ impl Regions {
             let mut cursor = 0;
             while let Some(start) = text[cursor..].find(&pattern).map(|offset| cursor + offset) {
                 let end = start + pattern.len();
-                // The match may be only a part of a longer name or list, such as "n1" in "n12" or in "n1, n4".
+                // The match may be only a part of a longer name or list, such as "n1" in "n12" or in "n1,
+                // n4".
                 let is_partial_match = text[end..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
                     || text[end..].starts_with(", n")
                     || text[..start].ends_with(|c: char| c.is_alphanumeric() || c == '.');

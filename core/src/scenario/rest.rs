@@ -1,14 +1,16 @@
-//! Expands "rest" in the `from` or `to` of a fault or link. With three nodes, `"from": "n0", "to": "rest"` means to n1 and n2.
+//! Expands "rest" in the `from` or `to` of a fault or link.
+//! With three nodes, `"from": "n0", "to": "rest"` means to n1 and n2.
 //!
-//! The word is replaced before the document is parsed as a scenario, so no other code needs to know this word. "rest" in partitions is not
-//! replaced here, because partitions can have more than two groups.
+//! The word is replaced before the document is parsed as a scenario, so no other code needs to know this
+//! word. "rest" in partitions is not replaced here, because partitions can have more than two groups.
 
 use std::borrow::Cow;
 
 use super::document::{Document, Item};
 use crate::base::id::{MAX_NODES, NodeId, NodeSet};
 
-/// Replaces "rest" in `from` or `to` by all nodes that the other key does not name. If there are none, "rest" stays and fails to parse.
+/// Replaces "rest" in `from` or `to` by all nodes that the other key does not name.
+/// If there are none, "rest" stays and fails to parse.
 pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
     let exists = |path: &String| document.root().find(path).is_some();
     let mut link_paths = Vec::new();
@@ -31,8 +33,8 @@ pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
     if edits.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.with_values(&edits)) }
 }
 
-/// Returns all nodes except those that the document names at a path, as ranges such as "n1..n4". Returns `None` if no node remains or the
-/// document is invalid.
+/// Returns all nodes except those that the document names at a path, as ranges such as "n1..n4".
+/// Returns `None` if no node remains or the document is invalid.
 fn complement(document: &Document, path: &str) -> Option<Vec<String>> {
     let named: NodeSet = document.get(path)?.ok()?;
     let count: u32 = document.get("nodes")?.ok().filter(|count| *count <= MAX_NODES)?;

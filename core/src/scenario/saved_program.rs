@@ -1,5 +1,6 @@
-//! The key `tested_program`: the external program from whose run a scenario was saved, so that users do not replay a built-in protocol by
-//! mistake. It is used only in messages: a scenario file never starts a program.
+//! The key `tested_program`: the external program from whose run a scenario was saved, so that users do not
+//! replay a built-in protocol by mistake. It is used only in messages: a scenario file never starts a
+//! program.
 
 pub use rumormill_node::internal::DiskModel;
 use schemars::JsonSchema;
@@ -45,7 +46,8 @@ pub struct SavedProgram {
     /// The arguments of the program, which come after `--`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub arguments: Vec<String>,
-    /// A fingerprint of the names of the environment variables that the program inherited. It can explain why a later run differs.
+    /// A fingerprint of the names of the environment variables that the program inherited.
+    /// It can explain why a later run differs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variables: Option<String>,
 }
@@ -83,7 +85,8 @@ pub struct SavedDisk {
     /// The value of `--disk-from`: the folder with the initial content.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
-    /// The value of `--grace`: a power loss may take the writes that were acknowledged at most this long before it.
+    /// The value of `--grace`: a power loss may take the writes that were acknowledged at most this long
+    /// before it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grace: Option<Span>,
 }
@@ -107,7 +110,8 @@ impl SavedDisk {
     }
 }
 
-/// Checks the value of the key, and returns no program name: only `--bin` makes a program the nodes of a scenario.
+/// Checks the value of the key, and returns no program name: only `--bin` makes a program the nodes of a
+/// scenario.
 pub(super) fn check<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     Option::<SavedProgram>::deserialize(deserializer).map(|_| None)
 }

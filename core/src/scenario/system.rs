@@ -1,6 +1,7 @@
 //! The key `system`: what a scenario says about the system file whose commands run it.
 //!
-//! It has names and data, but no command. Requests and random faults depend on the commands, so this module does not draw them.
+//! It has names and data, but no command.
+//! Requests and random faults depend on the commands, so this module does not draw them.
 
 use std::collections::BTreeMap;
 
@@ -46,17 +47,20 @@ pub struct SystemChoices {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Vec<BTreeMap<String, Value>>")]
     pub final_requests: Vec<Raw>,
-    /// The seed and the number with which the load has printed the requests. With them, `regress` sees whether the load has changed.
+    /// The seed and the number with which the load has printed the requests.
+    /// With them, `regress` sees whether the load has changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub load_arguments: Option<[u64; 2]>,
     /// The identity of the failure that was saved. If a run has several failures, reports and the shrinker
     /// are about this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The types of requests that succeeded in the run of that failure. With them, `regress` sees that the system rejects one now.
+    /// The types of requests that succeeded in the run of that failure.
+    /// With them, `regress` sees that the system rejects one now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub served: Option<Vec<String>>,
-    /// The `settle` and the `timeout` that the system file had. If it has a longer one later, the scenario gets that.
+    /// The `settle` and the `timeout` that the system file had.
+    /// If it has a longer one later, the scenario gets that.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub limits: BTreeMap<String, Span>,
     /// Whether this run has the strict disk, whatever the system file says.
@@ -65,7 +69,8 @@ pub struct SystemChoices {
     /// Whether time passes after each call that changes a file, so that a fault can come between two of them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub separate_changes: bool,
-    /// The steps after which the faults of the saved failure began. With them, `regress` aims each fault again.
+    /// The steps after which the faults of the saved failure began.
+    /// With them, `regress` aims each fault again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub anchors: Option<Vec<AnchoredFault>>,
 }
@@ -105,7 +110,8 @@ pub fn roles_of(scenario: &Scenario) -> Roles {
     Roles(scenario.system.as_ref().map(|system| system.roles.clone()).unwrap_or_default())
 }
 
-/// Returns the driver that plays these scripts in the run of a scenario. Without a scope, all faults are allowed.
+/// Returns the driver that plays these scripts in the run of a scenario.
+/// Without a scope, all faults are allowed.
 pub fn to_driver(
     scenario: &Scenario,
     scripts: Vec<Script>,

@@ -10,7 +10,8 @@ const INFIX: &str = " as the nodes. To repeat this run: run FILE";
 pub struct TestedProgram<'a> {
     /// Name of the program, such as "node.py".
     pub name: &'a str,
-    /// Arguments of the command line that run the scenario with the program again, such as "--bin ./node.py --virtual".
+    /// Arguments of the command line that run the scenario with the program again, such as "--bin ./node.py
+    /// --virtual".
     pub arguments: &'a str,
 }
 

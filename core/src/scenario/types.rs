@@ -1,6 +1,8 @@
-//! Checks the parts of a scenario that depend on the types of its protocol and its workload: settings, requests and names of figures.
+//! Checks the parts of a scenario that depend on the types of its protocol and its workload: settings,
+//! requests and names of figures.
 //!
-//! These parts are checked once, when the file is read. Every error has a position in the file. Later code relies on the result.
+//! These parts are checked once, when the file is read. Every error has a position in the file.
+//! Later code relies on the result.
 
 use std::cell::OnceCell;
 
@@ -25,7 +27,8 @@ pub(super) type SettingsReader<'a> = &'a dyn Fn(&Item) -> Result<Raw, ScenarioEr
 type RequestRoundTrip = fn(&str, &str) -> Result<String, DecodeError>;
 
 impl Raw {
-    /// Serializes settings. `()`, which means no settings, becomes `{}` as in scenario files. `None` stays `null`.
+    /// Serializes settings. `()`, which means no settings, becomes `{}` as in scenario files.
+    /// `None` stays `null`.
     pub(crate) fn of_config<T: serde::Serialize>(config: &T) -> Raw {
         let json = serde_json::to_string(config).expect("settings can be written as JSON");
         Raw(if json == "null" && size_of::<T>() == 0 { "{}".to_owned() } else { json })
@@ -33,7 +36,8 @@ impl Raw {
 }
 
 impl Scenario {
-    /// Checks the settings and requests against the types of protocol `N`. Returns a runnable scenario with all defaults filled in.
+    /// Checks the settings and requests against the types of protocol `N`.
+    /// Returns a runnable scenario with all defaults filled in.
     ///
     /// # Errors
     /// The first invalid value, with its position.
@@ -72,7 +76,8 @@ impl Scenario {
         self.validate_and_fill_defaults::<N>(document)
     }
 
-    /// Returns an error if a period of the protocol is so short that its timers alone would exceed `max_events`.
+    /// Returns an error if a period of the protocol is so short that its timers alone would exceed
+    /// `max_events`.
     fn period_error(&self, review: &SettingsReview, time_limit: Span) -> Option<ScenarioError> {
         let (nodes, duration) = (self.members().present_count(), self.warmup + time_limit + self.settle);
         let timers =
@@ -113,7 +118,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Checks that each bound in `expect` names a known figure and has that figure's unit. Any other bound could never hold.
+    /// Checks that each bound in `expect` names a known figure and has that figure's unit.
+    /// Any other bound could never hold.
     ///
     /// # Errors
     /// The first unknown figure or invalid bound.
@@ -201,7 +207,8 @@ impl Scenario {
         (faults > MAX_DRAWN_FAULTS as f64).then(|| ScenarioError::at("nemesis.interval", text))
     }
 
-    /// Returns an error if an operation, fault or deviation is scheduled too late for the storm, the phase with load and faults.
+    /// Returns an error if an operation, fault or deviation is scheduled too late for the storm, the phase
+    /// with load and faults.
     fn time_error(&self, time_limit: Span) -> Option<ScenarioError> {
         let end = Time::ZERO + self.warmup + time_limit;
         let end_text = match self.warmup {
@@ -247,7 +254,8 @@ fn round_trip<Q: Data>(tag: &str, body: &str) -> Result<String, DecodeError> {
     Ok(decode::<Q>(tag, body)?.body())
 }
 
-/// Checks that the request at `path` has a known type and no unknown keys. Decoding alone would ignore unknown keys.
+/// Checks that the request at `path` has a known type and no unknown keys.
+/// Decoding alone would ignore unknown keys.
 fn check_request(path: &str, document: &Document, round_trip: RequestRoundTrip) -> Result<(), ScenarioError> {
     let request = document.root().find(path).expect("the operation is in the document");
     let tag = document.get::<String>(&format!("{path}.type"));

@@ -107,7 +107,8 @@ impl Scenario {
     }
 }
 
-/// Validates a link override by wrapping it in a link fault. Returns an error as (relative key path, message).
+/// Validates a link override by wrapping it in a link fault.
+/// Returns an error as (relative key path, message).
 fn validate_link(change: &LinkOverride, members: &Members) -> Option<(String, String)> {
     let fault = Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Link(change.clone()) };
     fault.validation_error(members).map(|(key, text)| (key.trim_start_matches("fault.link").to_owned(), text))

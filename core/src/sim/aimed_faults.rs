@@ -1,4 +1,5 @@
-//! Applies [aimed faults](super::fault::AimedFault): when a node begins a sync or a stall, a plain crash or kill is appended to the schedule.
+//! Applies [aimed faults](super::fault::AimedFault): when a node begins a sync or a stall, a plain crash or
+//! kill is appended to the schedule.
 
 use super::fault::TransitionKind::{Begin, End};
 use super::fault::{Activity, Fault, FaultKind, FaultTransition, insert_transition};
@@ -10,8 +11,9 @@ use crate::node::kernel::ThreadStall;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-/// Nodes go down when one in this many parts of the sync or stall is left. By then the most has happened that must not happen before its
-/// end. The very last instant would be too late for a program, whose clock is some microseconds ahead.
+/// Nodes go down when one in this many parts of the sync or stall is left. By then the most has happened that
+/// must not happen before its end. The very last instant would be too late for a program, whose clock is some
+/// microseconds ahead.
 const REMAINING_SHARE: u64 = 16;
 
 /// An aimed fault that has begun.
@@ -59,7 +61,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the faults that a scenario must list to repeat this run: all but those that aimed faults have appended.
+    /// Returns the faults that a scenario must list to repeat this run: all but those that aimed faults have
+    /// appended.
     pub(crate) fn planned_faults(&self) -> Vec<Fault> {
         let faults = self.faults.all.iter().enumerate();
         let planned = faults.filter(|(index, _)| self.faults.from_aimed.binary_search(index).is_err());
@@ -68,8 +71,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 }
 
 impl super::faults::FaultSchedule {
-    /// Counts this activity of a node, and schedules the outage of the oldest fault whose turn has come. That fault ends when the outage
-    /// begins.
+    /// Counts this activity of a node, and schedules the outage of the oldest fault whose turn has come.
+    /// That fault ends when the outage begins.
     fn trigger(&mut self, node: NodeId, activity: Activity, now: Time, due: Time) {
         let mut found = None;
         for waiting in &mut self.waiting {

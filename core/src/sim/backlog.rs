@@ -1,4 +1,5 @@
-//! Bounded input queues for killed or suspended nodes. As in Maelstrom, inputs beyond the capacity are dropped.
+//! Bounded input queues for killed or suspended nodes.
+//! As in Maelstrom, inputs beyond the capacity are dropped.
 //!
 //! Used for simulated nodes and for real processes.
 
@@ -12,8 +13,8 @@ pub const CAPACITY: usize = 10;
 /// The queues of messages for nodes that are killed or suspended.
 #[derive(Clone, Debug)]
 pub struct Backlogs<T> {
-    /// The queue of each node that was killed and has not started again, sorted by node. A `BTreeMap` would be a tenth of the
-    /// code that is compiled for each node type.
+    /// The queue of each node that was killed and has not started again, sorted by node.
+    /// A `BTreeMap` would be a tenth of the code that is compiled for each node type.
     killed: Vec<(NodeId, Vec<T>)>,
     /// Nodes that are suspended. The caller stores their waiting messages; this map only counts them.
     suspended: BTreeMap<NodeId, Suspended>,
@@ -77,7 +78,8 @@ impl<T> Backlogs<T> {
         }
     }
 
-    /// Begins a suspension of a node. The number of waiting messages is limited until all suspensions of the node have ended.
+    /// Begins a suspension of a node.
+    /// The number of waiting messages is limited until all suspensions of the node have ended.
     pub fn suspend(&mut self, node: NodeId) {
         self.suspended.entry(node).or_default().faults += 1;
     }
@@ -92,8 +94,8 @@ impl<T> Backlogs<T> {
         }
     }
 
-    /// Counts a message that arrives at a paused node. Returns `false` if the message must be dropped, because the node is suspended and its
-    /// queue is full.
+    /// Counts a message that arrives at a paused node.
+    /// Returns `false` if the message must be dropped, because the node is suspended and its queue is full.
     pub fn try_admit(&mut self, node: NodeId) -> bool {
         let Some(suspension) = self.suspended.get_mut(&node) else { return true };
         suspension.waiting += 1;

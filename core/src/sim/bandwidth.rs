@@ -1,8 +1,9 @@
-//! Limited bandwidth: the queues through which a message passes, in this order: the uplink of its sender, the link between two regions, and the
-//! downlink of its receiver. Each queue transmits one message after another at its rate, and drops messages that would wait too long.
+//! Limited bandwidth: the queues through which a message passes, in this order: the uplink of its sender, the
+//! link between two regions, and the downlink of its receiver. Each queue transmits one message after another
+//! at its rate, and drops messages that would wait too long.
 //!
-//! A message's size is the length of its JSON line, plus the simulated sizes of its values. This module knows no type of node, and is unused
-//! without a limit.
+//! A message's size is the length of its JSON line, plus the simulated sizes of its values.
+//! This module knows no type of node, and is unused without a limit.
 
 use std::sync::Arc;
 
@@ -40,8 +41,9 @@ pub struct Bandwidth {
     /// How long a message can wait until it is sent. Messages that would wait longer are dropped.
     #[serde(default = "default_max_queue_delay")]
     pub queue: Span,
-    /// Whether messages that a node sends at the same instant share its bandwidth and end together, like parallel connections. Messages of up
-    /// to 1,500 bytes then overtake and delay longer ones, unless `order` is "fifo". Without this key, messages leave one after another.
+    /// Whether messages that a node sends at the same instant share its bandwidth and end together, like
+    /// parallel connections. Messages of up to 1,500 bytes then overtake and delay longer ones, unless
+    /// `order` is "fifo". Without this key, messages leave one after another.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub share: bool,
 }
@@ -112,8 +114,8 @@ struct Batch {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Transit {
     pub(super) envelope: Envelope,
-    /// The message's slot in `in_flight`, and its delivery with the delays so far. `None` if the message is lost; it then still uses
-    /// bandwidth on the uplink and between regions.
+    /// The message's slot in `in_flight`, and its delivery with the delays so far.
+    /// `None` if the message is lost; it then still uses bandwidth on the uplink and between regions.
     pub(super) message: Option<(u32, Delivery)>,
     /// When the last bit leaves the sender, as far as known.
     leaves_at: Time,
@@ -122,15 +124,18 @@ pub(super) struct Transit {
     is_in_batch: bool,
     /// The link between regions that the message still has to enter, and its transmission time there.
     region_link: Option<(Link, Span)>,
-    /// The transmission time on the receiver's downlink. `None` if the downlink is unlimited, or the message has entered it.
+    /// The transmission time on the receiver's downlink.
+    /// `None` if the downlink is unlimited, or the message has entered it.
     downlink_time: Option<Span>,
-    /// Whether the message overtakes longer ones on the uplink and the downlink. It does if links are shared and it fits into one packet.
+    /// Whether the message overtakes longer ones on the uplink and the downlink.
+    /// It does if links are shared and it fits into one packet.
     overtakes: bool,
     /// The transmission on the uplink, for as long as short messages can overtake it.
     on_uplink: Option<Transmission>,
     /// The transmission on the downlink, for as long as short messages can overtake it.
     on_downlink: Option<Transmission>,
-    /// How much later the message is due because of the downlink. A delay on the uplink up to this length does not add to it.
+    /// How much later the message is due because of the downlink.
+    /// A delay on the uplink up to this length does not add to it.
     downlink_delay: Span,
     /// What happens at the message's next event.
     next_step: Step,
@@ -147,7 +152,8 @@ enum Step {
 }
 
 impl Transit {
-    /// Returns whether only the downlink can still delay the message. FIFO order can be enforced only from then on.
+    /// Returns whether only the downlink can still delay the message.
+    /// FIFO order can be enforced only from then on.
     pub(super) fn has_left_senders_side(&self) -> bool {
         !self.is_in_batch && self.region_link.is_none()
     }
@@ -189,13 +195,15 @@ impl SendQueues {
         })
     }
 
-    /// Returns the slot in `in_flight` and the due time of the message with this `ticket` in `transits`. `None` if it will be lost.
+    /// Returns the slot in `in_flight` and the due time of the message with this `ticket` in `transits`.
+    /// `None` if it will be lost.
     pub(super) fn in_transit(&self, ticket: u32) -> Option<(u32, Time)> {
         let (slot, delivery) = self.transits.get(ticket).message?;
         Some((slot, delivery.first_due()?))
     }
 
-    /// Queues a message at its sender. Returns its transit, and its transmission delay as far as known. Later queues may add to the delay.
+    /// Queues a message at its sender. Returns its transit, and its transmission delay as far as known.
+    /// Later queues may add to the delay.
     pub(super) fn send(
         &mut self,
         envelope: Envelope,
@@ -266,7 +274,8 @@ impl SendQueues {
         uplink_step.into_iter().chain(downlink_step).min_by_key(|(at, _)| *at)
     }
 
-    /// Takes the next step of a message. Returns its transit and its new delivery, or no delivery if it is lost or dropped.
+    /// Takes the next step of a message.
+    /// Returns its transit and its new delivery, or no delivery if it is lost or dropped.
     pub(super) fn take_next_step(
         &mut self,
         ticket: u32,
@@ -291,7 +300,8 @@ impl SendQueues {
         (transit, delivery)
     }
 
-    /// Queues a message at its sender's uplink. Returns the time until its last bit leaves, or `None` if it would wait too long.
+    /// Queues a message at its sender's uplink.
+    /// Returns the time until its last bit leaves, or `None` if it would wait too long.
     fn enter_uplink(&mut self, transit: &mut Transit, duration: Span) -> Option<Span> {
         let Envelope { src, sent: now, .. } = transit.envelope;
         let (link, max_wait) = (self.links.entry(Link::Up(src)).or_default(), self.limits.queue);
@@ -313,7 +323,8 @@ impl SendQueues {
         Some(transit.leaves_at.since(now))
     }
 
-    /// Takes a message out of its batch. All messages of a batch end together, so returns the extra delay until the batch ends.
+    /// Takes a message out of its batch.
+    /// All messages of a batch end together, so returns the extra delay until the batch ends.
     fn leave_batch(&mut self, transit: &mut Transit) -> Span {
         let key = (transit.envelope.src, transit.envelope.sent);
         let batch = &mut self.batches[&key];
@@ -328,7 +339,8 @@ impl SendQueues {
         delay
     }
 
-    /// Ends the transmission on the uplink, or extends it by the messages that have overtaken it. Returns the delay that this adds.
+    /// Ends the transmission on the uplink, or extends it by the messages that have overtaken it.
+    /// Returns the delay that this adds.
     fn leave_uplink(&mut self, transit: &mut Transit) -> Span {
         let link = &self.links[&Link::Up(transit.envelope.src)];
         transit.on_uplink = transit.on_uplink.and_then(|transmission| link.postponed(transmission));
@@ -340,14 +352,16 @@ impl SendQueues {
         Span::from_nanos(extension.as_nanos() - overlap)
     }
 
-    /// Queues a message at its link between regions, if any. Returns the time until it has crossed, or `None` if it would wait too long.
+    /// Queues a message at its link between regions, if any.
+    /// Returns the time until it has crossed, or `None` if it would wait too long.
     fn enter_region_link(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
         let Some((link, duration)) = transit.region_link.take() else { return Some(Span::ZERO) };
         transit.duration = duration;
         Some(self.links.entry(link).or_default().try_append(now, duration, self.limits.queue)?.end.since(now))
     }
 
-    /// Returns the time at which a message's first bit reaches the downlink, if its last bit does so at `due`. Keeps FIFO order, if set.
+    /// Returns the time at which a message's first bit reaches the downlink, if its last bit does so at
+    /// `due`. Keeps FIFO order, if set.
     fn first_bit_arrival(&mut self, transit: &Transit, due: Time, now: Time) -> Time {
         let arrival = earlier_by(due, transit.duration).max(now);
         if self.order == Order::Any {
@@ -358,9 +372,11 @@ impl SendQueues {
         *last
     }
 
-    /// Queues a message at its receiver's downlink. Returns the delay that this adds, or `None` if the message would wait too long.
+    /// Queues a message at its receiver's downlink.
+    /// Returns the delay that this adds, or `None` if the message would wait too long.
     ///
-    /// The downlink already receives while the sender still transmits, so the delay is zero if the downlink is free and at least as fast.
+    /// The downlink already receives while the sender still transmits, so the delay is zero if the downlink
+    /// is free and at least as fast.
     fn enter_downlink(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
         let (duration, max_wait) = (transit.downlink_time.take()?, self.limits.queue);
         let link = self.links.entry(Link::Down(transit.envelope.dst)).or_default();
@@ -374,7 +390,8 @@ impl SendQueues {
         Some(transit.end_on_downlink_at(end))
     }
 
-    /// Ends the transmission on the downlink, or extends it by the messages that have overtaken it. Returns the delay that this adds.
+    /// Ends the transmission on the downlink, or extends it by the messages that have overtaken it.
+    /// Returns the delay that this adds.
     fn leave_downlink(&mut self, transit: &mut Transit) -> Span {
         let link = &self.links[&Link::Down(transit.envelope.dst)];
         transit.on_downlink = transit.on_downlink.and_then(|transmission| link.postponed(transmission));
@@ -454,7 +471,8 @@ mod tests {
         }
     }
 
-    /// Runs two regions, n0 to n2 and n3. A byte takes 1 ms from a node and between the regions. The first text goes to n2, the second to n3.
+    /// Runs two regions, n0 to n2 and n3. A byte takes 1 ms from a node and between the regions.
+    /// The first text goes to n2, the second to n3.
     fn deliveries(texts: &[(u32, u64, usize, usize)], queue: u64) -> Vec<(u32, u64, bool)> {
         let rate = serde_json::from_str("\"8kbit/s\"").unwrap();
         let queue = Span::from_millis(queue);
@@ -488,7 +506,8 @@ mod tests {
 
     #[test]
     fn a_message_never_waits_for_an_idle_link() {
-        // n0 sends its message to the link first, but that of n1 reaches the link at 951 ms, before that of n0 at 1,000 ms.
+        // n0 sends its message to the link first, but that of n1 reaches the link at 951 ms, before that of
+        // n0 at 1,000 ms.
         let texts = [(0, 0, 900, 100), (1, 1, 850, 100)];
         assert_eq!(
             deliveries(&texts, 5_000),

@@ -1,7 +1,9 @@
-//! Control of a running simulation from outside: one event at a time, with operations and faults that are added while it runs.
+//! Control of a running simulation from outside: one event at a time, with operations and faults that are
+//! added while it runs.
 //!
-//! Works only if every operation begins at its scheduled time (an open loop). The caller must add operations and faults at instants
-//! without other events, so that a scenario that lists them from the start produces the same run.
+//! Works only if every operation begins at its scheduled time (an open loop). The caller must add operations
+//! and faults at instants without other events, so that a scenario that lists them from the start produces
+//! the same run.
 
 use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
 use super::pending::{Alarm, PackedEvent, ScheduledEvent};
@@ -27,7 +29,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> ClusterState<N> for Sim<'_, N, W> {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Processes the next event that is due at `deadline` or earlier. Returns `false` if there is no such event.
+    /// Processes the next event that is due at `deadline` or earlier.
+    /// Returns `false` if there is no such event.
     ///
     /// # Panics
     /// If time does not advance, or if a payload cannot be sent over the wire.
@@ -64,7 +67,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         is_due
     }
 
-    /// Runs like [`run`](Sim::run), and calls `check` after each recorded event. Returns `None` if `check` returned `false`, which stops the run.
+    /// Runs like [`run`](Sim::run), and calls `check` after each recorded event.
+    /// Returns `None` if `check` returned `false`, which stops the run.
     pub fn run_with_checks(&mut self, mut check: impl FnMut(&Self) -> bool) -> Option<RunOutcome> {
         let max_events = self.bounds.max_events;
         loop {
@@ -127,7 +131,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         &self.faults.all
     }
 
-    /// Returns the messages in flight between nodes with their due times, earliest first. Bandwidth limits may delay them further.
+    /// Returns the messages in flight between nodes with their due times, earliest first.
+    /// Bandwidth limits may delay them further.
     pub fn in_flight(&self) -> Vec<(Time, Envelope, &N::Message)> {
         let as_message = |(due, event): (Time, PackedEvent)| {
             let (slot, due) = match event.unpack() {

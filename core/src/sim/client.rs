@@ -1,10 +1,12 @@
-//! The clients: which client sends each request, which clients wait for a response, and the history of their operations.
+//! The clients: which client sends each request, which clients wait for a response, and the history of their
+//! operations.
 //!
-//! In an open loop, operations begin at their scheduled times, even if earlier ones have not ended. If the scheduled client still waits, a fresh
-//! client replaces it. In a closed loop, no client has two open requests.
+//! In an open loop, operations begin at their scheduled times, even if earlier ones have not ended. If the
+//! scheduled client still waits, a fresh client replaces it. In a closed loop, no client has two open
+//! requests.
 //!
-//! A *worker* is a slot for one client at a time, like a thread in Jepsen. A client that never learns the outcome of its request is retired, and
-//! its worker gets a new client. This module does not know the nodes.
+//! A *worker* is a slot for one client at a time, like a thread in Jepsen. A client that never learns the
+//! outcome of its request is retired, and its worker gets a new client. This module does not know the nodes.
 
 use std::ops::Range;
 
@@ -42,7 +44,8 @@ pub struct Clients<Q, A> {
     history_index: u64,
     /// Offset that is added to the client ids of the schedule, which start at 0.
     first_client: u32,
-    /// Target nodes, assigned to workers round-robin. If empty, worker `i` uses node `i` modulo the cluster size.
+    /// Target nodes, assigned to workers round-robin.
+    /// If empty, worker `i` uses node `i` modulo the cluster size.
     nodes: Vec<NodeId>,
     pacing: Pacing,
     /// Number of times that a fresh client replaced a busy one.
@@ -84,7 +87,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Switches to a closed loop, in which each client has at most one open request. `load` is the time range of the load phase.
+    /// Switches to a closed loop, in which each client has at most one open request.
+    /// `load` is the time range of the load phase.
     pub fn in_closed_loop(self, load: Range<Time>) -> Clients<Q, A> {
         let mut times = self.schedule.iter().map(|operation| (operation.at, operation.phase));
         let pacing = Pacing::closed_loop(&mut times, self.workers.len(), load);
@@ -106,7 +110,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Attaches the workload's client state, if it has any. In that case only `workers` workers are kept, and client ids wrap around them.
+    /// Attaches the workload's client state, if it has any.
+    /// In that case only `workers` workers are kept, and client ids wrap around them.
     pub fn with_sessions(
         mut self,
         session: Option<Box<dyn ClientSession<Q, A>>>,
@@ -124,7 +129,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.sessions.is_some()
     }
 
-    /// Takes the follow-up action of a stateful client, if any. Call this after each response and each timeout.
+    /// Takes the follow-up action of a stateful client, if any.
+    /// Call this after each response and each timeout.
     pub fn next_action(&mut self) -> Option<SessionAction> {
         self.sessions.as_mut()?.take_next()
     }
@@ -138,12 +144,14 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.pacing.has_unfinished()
     }
 
-    /// Returns whether clients work in a closed loop, in which [`Self::next_due`] gives the time of the next operation.
+    /// Returns whether clients work in a closed loop, in which [`Self::next_due`] gives the time of the next
+    /// operation.
     pub fn is_closed_loop(&self) -> bool {
         self.pacing.is_closed()
     }
 
-    /// Returns the time of the next operation in a closed loop, or [`Time::MAX`] if there is none or if it waits for a client.
+    /// Returns the time of the next operation in a closed loop, or [`Time::MAX`] if there is none or if it
+    /// waits for a client.
     #[inline]
     pub fn next_due(&self) -> Time {
         self.pacing.next_due()
@@ -154,7 +162,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.pacing.pace()
     }
 
-    /// Takes the operation that is due from the schedule. Returns `None` if the operation has to wait for a client.
+    /// Takes the operation that is due from the schedule.
+    /// Returns `None` if the operation has to wait for a client.
     pub fn take_due(&mut self, members: &Members, now: Time) -> Option<usize> {
         let operation = match self.pacing.next()? {
             DueOperation::Ready(operation) => operation,
@@ -166,8 +175,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         Some(operation)
     }
 
-    /// Finds an idle client for a closed-loop operation: the scheduled one, or another if `when_busy` allows it.
-    /// Returns `false` if there is none; the operation then waits.
+    /// Finds an idle client for a closed-loop operation: the scheduled one, or another if `when_busy` allows
+    /// it. Returns `false` if there is none; the operation then waits.
     fn reserve_idle_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let worker = scheduled as usize % self.workers.len();
@@ -199,8 +208,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.entry_indices.get(operation).copied().flatten().map(|index| &self.entries[index])
     }
 
-    /// Returns how many operations began before this one. Digests use this number, because unlike the index in the schedule, it does
-    /// not count operations that never begin.
+    /// Returns how many operations began before this one. Digests use this number, because unlike the index
+    /// in the schedule, it does not count operations that never begin.
     pub(crate) fn ordinal(&self, operation: usize) -> Option<usize> {
         self.entry_indices[operation]
     }
@@ -213,7 +222,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.schedule.len() - 1
     }
 
-    /// Adds a final operation for each of these times and nodes, each for a new client without state. Returns their indices.
+    /// Adds a final operation for each of these times and nodes, each for a new client without state.
+    /// Returns their indices.
     pub fn add_for_new_clients(
         &mut self,
         request: &Q,
@@ -262,7 +272,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         client
     }
 
-    /// Returns the client that sends an operation, and marks its worker busy. A worker that is already busy gets a fresh client.
+    /// Returns the client that sends an operation, and marks its worker busy.
+    /// A worker that is already busy gets a fresh client.
     fn select_client(&mut self, operation: usize) -> ClientId {
         let Operation { client: scheduled, node, phase, .. } = self.schedule[operation];
         if let Some(sessions) = self.sessions.as_mut().filter(|_| phase == Phase::Final) {
@@ -301,7 +312,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             && members.contains(self.node_of(worker, members))
     }
 
-    /// Returns an idle worker to take over an open-loop operation, or `None` if the operation stays with its scheduled worker.
+    /// Returns an idle worker to take over an open-loop operation, or `None` if the operation stays with its
+    /// scheduled worker.
     fn replacement_for_busy(&self, operation: usize, members: &Members) -> Option<u32> {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let keeps_worker = matches!(self.when_busy, WhenBusy::StandIn | WhenBusy::Waits);
@@ -339,7 +351,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         in_time
     }
 
-    /// Ends an operation with an unknown outcome after an invalid response. Returns `false` if the operation had already ended.
+    /// Ends an operation with an unknown outcome after an invalid response.
+    /// Returns `false` if the operation had already ended.
     #[cfg(all(unix, feature = "cli"))]
     pub fn end_as_unknown(&mut self, operation: usize, rejection: Rejection, now: Time) -> bool {
         self.complete(operation, Outcome::Info(Reason::Rejected(rejection)), now)
@@ -358,7 +371,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Ends an operation whose response did not arrive in time. Returns `false` if the operation had already ended.
+    /// Ends an operation whose response did not arrive in time.
+    /// Returns `false` if the operation had already ended.
     pub fn expire(&mut self, operation: usize, now: Time) -> bool {
         if self.sessions.as_mut().is_some_and(|sessions| sessions.consume_stale_timeout(operation)) {
             return false;
@@ -370,14 +384,16 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.complete(operation, outcome, now)
     }
 
-    /// Records the outcome of an operation and frees its worker. Returns `false` if the operation had already ended.
+    /// Records the outcome of an operation and frees its worker.
+    /// Returns `false` if the operation had already ended.
     fn complete(&mut self, operation: usize, outcome: Outcome<A>, now: Time) -> bool {
         let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
         if !matches!(self.entries[index].outcome, Outcome::Open) {
             return false;
         }
         let completed = self.next_history_index(now);
-        // An unknown outcome retires the client. In a closed loop, so does any timeout, or the client could have two open requests.
+        // An unknown outcome retires the client.
+        // In a closed loop, so does any timeout, or the client could have two open requests.
         let retires_client = match &outcome {
             Outcome::Info(_) => true,
             Outcome::Fail(Reason::TimedOut) => self.pacing.is_closed(),

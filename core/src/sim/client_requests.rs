@@ -1,4 +1,5 @@
-//! Requests of clients to nodes, and their responses. Timeouts and history are kept by [`Clients`](super::client::Clients).
+//! Requests of clients to nodes, and their responses.
+//! Timeouts and history are kept by [`Clients`](super::client::Clients).
 
 use super::backlog::CAPACITY;
 use super::client::ClientResponse;
@@ -98,7 +99,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.dispatch_input(node, input, Source::Client(client));
     }
 
-    /// Schedules the arrival of a response at the client. `sender` may be another node than the one that the client asked.
+    /// Schedules the arrival of a response at the client.
+    /// `sender` may be another node than the one that the client asked.
     pub(super) fn send_response(
         &mut self,
         sender: NodeId,
@@ -122,7 +124,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::Response(slot).into());
     }
 
-    /// Handles a response that reaches its client: updates the history and the digest, or records the response as late.
+    /// Handles a response that reaches its client: updates the history and the digest, or records the
+    /// response as late.
     pub(super) fn receive_response(
         &mut self,
         operation: usize,
@@ -137,8 +140,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let payload = answer.as_ref().map(|response| response as &dyn Payload);
         let event = TraceEvent::Response(operation, client, node, payload);
-        // For speed, a successful response is hashed below, in one pass with its history entry. Two cases are hashed here instead:
-        // errors, and responses to stateful clients, whose entries may have several responses.
+        // For speed, a successful response is hashed below, in one pass with its history entry. Two cases are
+        // hashed here instead: errors, and responses to stateful clients, whose entries may have several
+        // responses.
         let has_sessions = self.clients.has_sessions();
         self.counters.events += 1;
         if answer.is_err() || has_sessions {

@@ -1,7 +1,7 @@
 //! Client state for workloads in which responses determine the next requests.
 //!
-//! The state itself belongs to the workload, which implements [`ClientSession`]. Most workloads have no client state and do not
-//! use this module.
+//! The state itself belongs to the workload, which implements [`ClientSession`].
+//! Most workloads have no client state and do not use this module.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,8 @@ pub(super) struct ClientSessions<Q, A> {
     final_readers: BTreeMap<NodeId, ClientId>,
     /// The highest client id that `final_reader` has allocated.
     newest_reader: ClientId,
-    /// For each open operation, how many timeouts of its already answered requests are still in the event queue.
+    /// For each open operation, how many timeouts of its already answered requests are still in the event
+    /// queue.
     stale_timeouts: BTreeMap<usize, u32>,
     next_action: Option<SessionAction>,
 }
@@ -42,7 +43,8 @@ impl<Q, A> ClientSessions<Q, A> {
         }
     }
 
-    /// Returns the client for the final reads of `node`, allocating an id on first use. `max_client` is the highest id of the load phase.
+    /// Returns the client for the final reads of `node`, allocating an id on first use.
+    /// `max_client` is the highest id of the load phase.
     pub(super) fn final_reader(&mut self, node: NodeId, max_client: ClientId) -> ClientId {
         *self.final_readers.entry(node).or_insert_with(|| {
             self.newest_reader = ClientId(self.newest_reader.max(max_client).0 + 1);
@@ -50,7 +52,8 @@ impl<Q, A> ClientSessions<Q, A> {
         })
     }
 
-    /// Passes a response to the client's state. The operation either ends with a response or continues with another request.
+    /// Passes a response to the client's state.
+    /// The operation either ends with a response or continues with another request.
     pub(super) fn handle_response(
         &mut self,
         operation: usize,
@@ -66,14 +69,16 @@ impl<Q, A> ClientSessions<Q, A> {
         action
     }
 
-    /// Returns whether a timeout that fires for the operation belongs to an already answered request. If so, counts it as handled.
+    /// Returns whether a timeout that fires for the operation belongs to an already answered request.
+    /// If so, counts it as handled.
     pub(super) fn consume_stale_timeout(&mut self, operation: usize) -> bool {
         let Some(count @ 1..) = self.stale_timeouts.get_mut(&operation) else { return false };
         *count -= 1;
         true
     }
 
-    /// Forgets an operation that has ended. If the client must repeat its final read, returns the time of the next read.
+    /// Forgets an operation that has ended.
+    /// If the client must repeat its final read, returns the time of the next read.
     pub(super) fn end_operation(
         &mut self,
         operation: usize,
@@ -86,7 +91,8 @@ impl<Q, A> ClientSessions<Q, A> {
         delay.map(|delay| now + delay)
     }
 
-    /// Drops the client for the final reads of `node`, whose last request has an unknown outcome. The next read gets a new client.
+    /// Drops the client for the final reads of `node`, whose last request has an unknown outcome.
+    /// The next read gets a new client.
     pub(super) fn retire(&mut self, node: NodeId) {
         self.final_readers.remove(&node);
     }

@@ -1,7 +1,9 @@
-//! The clocks that nodes read. They show the virtual time unless a fault skews them. This module knows no queue and no timer.
+//! The clocks that nodes read. They show the virtual time unless a fault skews them.
+//! This module knows no queue and no timer.
 //!
-//! A skewed clock shows `since + offset + rate x (now - since)`, where `since` is the start of the fault. So a rate without an offset
-//! causes no jump when the fault begins. When the fault ends, the clock shows the virtual time again, which may be a jump back.
+//! A skewed clock shows `since + offset + rate x (now - since)`, where `since` is the start of the fault. So
+//! a rate without an offset causes no jump when the fault begins. When the fault ends, the clock shows the
+//! virtual time again, which may be a jump back.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +38,8 @@ impl Clocks {
         self.skews.insert(fault, ActiveSkew { nodes, since, offset, rate });
     }
 
-    /// Steps the clocks at once. Only the tracer can wait for a read, and it keeps the clocks of its programs.
+    /// Steps the clocks at once.
+    /// Only the tracer can wait for a read, and it keeps the clocks of its programs.
     pub(crate) fn begin_step(&mut self, fault: FaultIndex, step: &ClockStep, node_count: u32) {
         if step.on != Hosts::Clients {
             self.steps.insert(fault, (NodeBits::from_nodes(step.nodes.iter(), node_count), step.by));
@@ -55,7 +58,8 @@ impl Clocks {
         if self.skews.is_empty() && self.steps.is_empty() { now } else { self.skewed_time(node, now) }
     }
 
-    /// Applies the node's skew and steps. A clock is never set back to time 0, because a node may take that for the start of the cluster.
+    /// Applies the node's skew and steps.
+    /// A clock is never set back to time 0, because a node may take that for the start of the cluster.
     #[cold]
     fn skewed_time(&self, node: NodeId, now: Time) -> Time {
         let skewed = match self.skew_of(node) {

@@ -1,4 +1,5 @@
-//! Continues a run that has ended, with further requests and without further faults. Read the results of the run first.
+//! Continues a run that has ended, with further requests and without further faults.
+//! Read the results of the run first.
 
 use std::ops::Range;
 
@@ -44,7 +45,8 @@ impl FaultSchedule {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Cancels the faults that have not begun, and allows this many more events. Returns when the last fault ends.
+    /// Cancels the faults that have not begun, and allows this many more events.
+    /// Returns when the last fault ends.
     pub(crate) fn prepare_continuation(&mut self, event_budget: u64) -> Time {
         self.bounds.max_events = self.counters.events.saturating_add(event_budget);
         self.bounds.event_limit = u64::MAX;

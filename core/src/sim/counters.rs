@@ -20,7 +20,8 @@ pub struct Counters {
     /// Messages dropped because they would have waited too long for bandwidth. `lost` includes them.
     pub overflows: u64,
     /// Messages dropped because they were too long. `lost` includes them.
-    // Not serialized: the digest hashes the serialized counters, so a new field would change every digest. Each drop is hashed as an event.
+    // Not serialized: the digest hashes the serialized counters, so a new field would change every digest.
+    // Each drop is hashed as an event.
     #[serde(skip)]
     pub too_long: u64,
     /// Messages dropped at cut links.
@@ -51,7 +52,8 @@ pub struct Counters {
     pub late: u64,
     /// Operations that a fresh client began, because the scheduled client still waited for a response.
     pub stand_ins: u64,
-    /// How much of the planned load the clients have sent. `None` unless they wait for responses before they send more (a closed loop).
+    /// How much of the planned load the clients have sent.
+    /// `None` unless they wait for responses before they send more (a closed loop).
     #[doc(hidden)]
     pub pace: Option<Pace>,
 }

@@ -1,8 +1,10 @@
-//! Message delivery in the profile "maelstrom": one deliverer for each node, which handles one message at a time.
+//! Message delivery in the profile "maelstrom": one deliverer for each node, which handles one message at a
+//! time.
 //!
-//! Maelstrom's network (its `net.clj`) keeps a queue for each node, sorted by deadline. An idle deliverer takes the first message
-//! immediately, holds it until it is due, delivers it and takes the next message. Meanwhile nothing else reaches the node, so requests of
-//! clients queue behind messages of peers. A node that is down or paused handles delivered messages as in the ideal profile.
+//! Maelstrom's network (its `net.clj`) keeps a queue for each node, sorted by deadline. An idle deliverer
+//! takes the first message immediately, holds it until it is due, delivers it and takes the next message.
+//! Meanwhile nothing else reaches the node, so requests of clients queue behind messages of peers. A node
+//! that is down or paused handles delivered messages as in the ideal profile.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -12,7 +14,8 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::service::Service;
 
-/// Returns how long a deliverer holds an item: the time until its deadline, rounded down to whole milliseconds.
+/// Returns how long a deliverer holds an item: the time until its deadline, rounded down to whole
+/// milliseconds.
 pub(super) fn hold_time(deadline: Time, now: Time) -> Span {
     Span::from_millis((deadline - now).as_millis())
 }

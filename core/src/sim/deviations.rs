@@ -1,9 +1,11 @@
 //! Deviations: single faults that are injected at one message or at one input of a node.
 //!
-//! An *injection point* is a message or an input at which a fault can be injected. Its id consists of the link or the node's input, the time, and
-//! an ordinal within that instant. The id stays the same in every run in which the message or input occurs.
+//! An *injection point* is a message or an input at which a fault can be injected. Its id consists of the
+//! link or the node's input, the time, and an ordinal within that instant. The id stays the same in every run
+//! in which the message or input occurs.
 //!
-//! For a node that [syncs](crate::node::Context::sync), the end of each sync and each unsynced write count as inputs, too.
+//! For a node that [syncs](crate::node::Context::sync), the end of each sync and each unsynced write count as
+//! inputs, too.
 
 use std::fmt;
 use std::str::FromStr;
@@ -49,7 +51,8 @@ pub struct Sent {
     pub to: NodeId,
     /// Time at which the message is sent.
     pub at: Time,
-    /// The number of the message among those that this sender sends to this receiver at the same instant, counted from 1.
+    /// The number of the message among those that this sender sends to this receiver at the same instant,
+    /// counted from 1.
     #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
@@ -69,12 +72,13 @@ pub struct Late {
     pub to: NodeId,
     /// Time at which the message is sent.
     pub at: Time,
-    /// The number of the message among those that this sender sends to this receiver at the same instant, counted from 1.
+    /// The number of the message among those that this sender sends to this receiver at the same instant,
+    /// counted from 1.
     #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
-    /// Time at which the message, or its second copy, arrives. The message never arrives earlier than without the
-    /// fault.
+    /// Time at which the message, or its second copy, arrives.
+    /// The message never arrives earlier than without the fault.
     pub until: Time,
 }
 
@@ -88,12 +92,14 @@ pub struct NodeOutage {
     pub node: NodeId,
     /// Time of the input.
     pub at: Time,
-    /// Whether the fault begins before or after the input, and which input: "after n1" means after a message from n1. Other inputs are
-    /// "request" (from a client), "timer", and "answer" (from a service), as in "before request". For nodes that say when they
-    /// sync, "sync" is the end of a sync, and "after write, state 2" is just after a handler, where a crash leaves the second of the
-    /// states that have unsynced writes. All other crashes lose all unsynced writes.
+    /// Whether the fault begins before or after the input, and which input: "after n1" means after a message
+    /// from n1. Other inputs are "request" (from a client), "timer", and "answer" (from a service), as in
+    /// "before request". For nodes that say when they sync, "sync" is the end of a sync, and "after write,
+    /// state 2" is just after a handler, where a crash leaves the second of the states that have unsynced
+    /// writes. All other crashes lose all unsynced writes.
     pub when: When,
-    /// The number of the input among the node's inputs from the same source at the same instant, counted from 1.
+    /// The number of the input among the node's inputs from the same source at the same instant, counted
+    /// from 1.
     #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
@@ -149,12 +155,14 @@ pub use InputSource as Whence;
 
 /// An event of a node's disk at which a fault can be injected.
 ///
-/// Programs match [`InputSource`] exhaustively, so it gets no variant for these events. They are peers with ids that no node can have.
+/// Programs match [`InputSource`] exhaustively, so it gets no variant for these events.
+/// They are peers with ids that no node can have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskEvent {
     /// A sync finishes.
     Sync,
-    /// A handler has left unsynced writes, of which a crash keeps those of this `state`, from 1 to [`MAX_CRASH_STATES`].
+    /// A handler has left unsynced writes, of which a crash keeps those of this `state`, from 1 to
+    /// [`MAX_CRASH_STATES`].
     Write { state: u32 },
 }
 
@@ -390,7 +398,8 @@ impl Deviation {
         std::iter::once(first).chain(second)
     }
 
-    /// Checks the deviation for a cluster. If it is invalid, returns the key's path, such as "lose.from", and a description.
+    /// Checks the deviation for a cluster.
+    /// If it is invalid, returns the key's path, such as "lose.from", and a description.
     pub fn validation_error(&self, members: &Members) -> Option<(String, String)> {
         let error = |key: &str, text: String| Some((format!("{}.{key}", self.kind()), text));
         if self.injection_point().nth == 0 {
@@ -417,7 +426,8 @@ impl Deviation {
         }
     }
 
-    /// Returns a crash, wipe or pause as a [`Fault`], and whether it begins before or after the input. `None` for other deviations.
+    /// Returns a crash, wipe or pause as a [`Fault`], and whether it begins before or after the input.
+    /// `None` for other deviations.
     pub(super) fn to_node_fault(self) -> Option<(Side, Fault)> {
         let (outage, kind): (&NodeOutage, fn(NodeSet) -> FaultKind) = match &self {
             Deviation::Lose(_) | Deviation::Delay(_) | Deviation::Duplicate(_) => return None,

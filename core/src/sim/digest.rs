@@ -1,7 +1,7 @@
 //! The digest of a run, and the hashes of events that it consists of.
 //!
-//! Each event is hashed by itself. The digest folds together the event hashes in order, then the messages in flight, the counters and the results
-//! of all operations. Any change here changes all digests.
+//! Each event is hashed by itself. The digest folds together the event hashes in order, then the messages in
+//! flight, the counters and the results of all operations. Any change here changes all digests.
 
 use std::fmt;
 use std::hash::Hasher;
@@ -54,7 +54,8 @@ impl RunningDigest {
         }
     }
 
-    /// Like [`add`](RunningDigest::add), but not inlined: outside the fast path, code size matters more than speed.
+    /// Like [`add`](RunningDigest::add), but not inlined: outside the fast path, code size matters more than
+    /// speed.
     #[inline(never)]
     pub(super) fn add_rare(&mut self, event: &TraceEvent<'_>, payload: &impl Serialize) {
         if !self.is_skipped {
@@ -93,8 +94,8 @@ impl TraceEvent<'_> {
         self.hash_header(time_hash)
     }
 
-    /// Returns a hasher that has absorbed the event's time, kind and two identifiers (such as client and node), but not its payload.
-    /// Inlining reduces the `match` to one arm at each call site.
+    /// Returns a hasher that has absorbed the event's time, kind and two identifiers (such as client and
+    /// node), but not its payload. Inlining reduces the `match` to one arm at each call site.
     #[inline(always)]
     fn hash_header(&self, time_hash: &WordHasher) -> WordHasher {
         let (kind, first_id, second_id) = match self {
@@ -141,8 +142,9 @@ impl TraceEvent<'_> {
     }
 }
 
-/// Returns the hashes of a successful operation: `(its response event, its history entry)`. Returns `None` for any other outcome.
-/// Both hashes cover the response, which may be long, so they are computed in one pass.
+/// Returns the hashes of a successful operation: `(its response event, its history entry)`. Returns `None`
+/// for any other outcome. Both hashes cover the response, which may be long, so they are computed in one
+/// pass.
 pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
     now: Time,
     entry: &Entry<Q, A>,

@@ -1,6 +1,8 @@
-//! The disks of nodes that [sync](crate::node::Context::sync): their settings, their faults, and how long a sync takes.
+//! The disks of nodes that [sync](crate::node::Context::sync): their settings, their faults, and how long a
+//! sync takes.
 //!
-//! The submodule `syncs` executes the syncs of a node. `node::torn_writes` draws which unsynced writes survive a crash.
+//! The submodule `syncs` executes the syncs of a node.
+//! `node::torn_writes` draws which unsynced writes survive a crash.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -45,7 +47,8 @@ pub struct DiskFault {
     /// How long a sync takes that begins during the fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sync: Option<Latency>,
-    /// Whether syncs fail, as on a full disk. A node whose sync fails crashes, and restarts at the end of the fault.
+    /// Whether syncs fail, as on a full disk.
+    /// A node whose sync fails crashes, and restarts at the end of the fault.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub fails: bool,
 }
@@ -94,7 +97,8 @@ impl Disks {
         self.failed_nodes.extract_if(.., |(fault, _)| *fault == index).map(|(_, node)| node).collect()
     }
 
-    /// Returns the key of a random draw. It depends only on node and time, so removing an unrelated fault does not change the draw.
+    /// Returns the key of a random draw.
+    /// It depends only on node and time, so removing an unrelated fault does not change the draw.
     fn key(&self, node: NodeId, time: Time) -> Key {
         self.keys.key_at(time).with(u64::from(node.0)).with(time.as_nanos())
     }
@@ -104,13 +108,15 @@ impl Disks {
         self.active_faults.iter().rev().filter(move |(_, fault)| fault.nodes.contains(node))
     }
 
-    /// Draws the duration of a sync. `queued`, the number of pending syncs, is part of the key, so that simultaneous syncs differ.
+    /// Draws the duration of a sync.
+    /// `queued`, the number of pending syncs, is part of the key, so that simultaneous syncs differ.
     fn draw_sync_time(&self, node: NodeId, now: Time, queued: usize) -> Span {
         let latency = self.faults_of(node).find_map(|(_, fault)| fault.sync).unwrap_or(self.config.sync);
         latency.draw(&mut self.key(node, now).with(queued as u64).stream())
     }
 
-    /// Returns whether a sync of this node fails now. If so, remembers to restart the node at the end of the fault.
+    /// Returns whether a sync of this node fails now.
+    /// If so, remembers to restart the node at the end of the fault.
     fn check_sync_failure(&mut self, node: NodeId) -> bool {
         let failure = self.faults_of(node).find(|(_, fault)| fault.fails).map(|(index, _)| (*index, node));
         // A program may go on, and fail again.

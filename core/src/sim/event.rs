@@ -19,9 +19,11 @@ use crate::workload::ReadOrWrite;
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum TraceEvent<'a> {
-    /// A deviation (a single fault at one message or input) is applied. The number is its index in the scenario.
+    /// A deviation (a single fault at one message or input) is applied.
+    /// The number is its index in the scenario.
     Deviates(usize, &'a Deviation),
-    /// A fault begins. The number is its index in the schedule. A deviation that stops or pauses a node is appended to the schedule.
+    /// A fault begins. The number is its index in the schedule.
+    /// A deviation that stops or pauses a node is appended to the schedule.
     FaultBegins(usize, &'a Fault),
     /// A fault ends.
     FaultEnds(usize, &'a Fault),
@@ -37,8 +39,8 @@ pub enum TraceEvent<'a> {
     Resume(NodeId),
     /// The pause of a node ends while the node is down.
     PauseEnds(NodeId),
-    /// A client sends a request: the operation's index in the schedule, the client, the node, the request, and whether it may change
-    /// state. One operation can send several requests, one after the other.
+    /// A client sends a request: the operation's index in the schedule, the client, the node, the request,
+    /// and whether it may change state. One operation can send several requests, one after the other.
     Invoke(usize, ClientId, NodeId, &'a dyn Payload, ReadOrWrite),
     /// A request arrives at its node.
     Request(usize, ClientId, NodeId),
@@ -46,7 +48,8 @@ pub enum TraceEvent<'a> {
     RequestDropped(usize, ClientId, NodeId),
     /// A request is dropped, because its node is a suspended process whose queue is full.
     RequestUnread(usize, ClientId, NodeId),
-    /// A client receives a response before its timeout. The node is the one that sent the response, which may not be the one that was asked.
+    /// A client receives a response before its timeout.
+    /// The node is the one that sent the response, which may not be the one that was asked.
     Response(usize, ClientId, NodeId, Result<&'a dyn Payload, &'a Rejection>),
     /// A response arrives after the client's timeout.
     Late(usize, ClientId, NodeId),
@@ -83,7 +86,8 @@ pub enum TraceEvent<'a> {
     /// The crash of a node at this instant has lost writes that were not synced.
     WritesLost(NodeId),
     /// Like `WritesLost`, for a program with a simulated disk. The text lists all that is lost, separated by
-    /// "; ", such as "3 unsynced bytes of data/log". It has no control characters, and is no part of the digest.
+    /// "; ", such as "3 unsynced bytes of data/log". It has no control characters, and is no part of the
+    /// digest.
     FilesLost(NodeId, &'a str),
     /// A change of a node's durable state that the `WritesLost` before it has undone, such as "term: 2 -> 3".
     /// The text has no control characters. It is an [annotation](TraceEvent::is_annotation).
@@ -92,8 +96,9 @@ pub enum TraceEvent<'a> {
     /// characters. For a client of the node, it begins with a name such as "c3: ". It is an
     /// [annotation](TraceEvent::is_annotation).
     Split(NodeId, &'a str),
-    /// A node writes a line to its log: a [note](crate::node::Context::note), or a line on a program's stderr. The text has no control characters.
-    /// It follows the input that caused it. It is an [annotation](TraceEvent::is_annotation).
+    /// A node writes a line to its log: a [note](crate::node::Context::note), or a line on a program's
+    /// stderr. The text has no control characters. It follows the input that caused it. It is an
+    /// [annotation](TraceEvent::is_annotation).
     Log(NodeId, &'a str),
     /// A thread of a traced program begins to wait before a system call, because of a fault `stall`.
     Stall {
@@ -106,11 +111,12 @@ pub enum TraceEvent<'a> {
         /// How long the thread waits.
         lasts: Span,
     },
-    /// A program changes or syncs a file on its simulated disk. Writes to one file that follow each other in one instant are merged.
-    /// It follows the input that caused it, and is an [annotation](TraceEvent::is_annotation).
+    /// A program changes or syncs a file on its simulated disk. Writes to one file that follow each other in
+    /// one instant are merged. It follows the input that caused it, and is an
+    /// [annotation](TraceEvent::is_annotation).
     File(NodeId, &'a FileOperation),
-    /// Threads of a traced program still wait at the end of a run that fails because a node no longer answers. It is an
-    /// [annotation](TraceEvent::is_annotation). The texts have no control characters.
+    /// Threads of a traced program still wait at the end of a run that fails because a node no longer
+    /// answers. It is an [annotation](TraceEvent::is_annotation). The texts have no control characters.
     Wait {
         /// The node.
         node: NodeId,
@@ -121,8 +127,8 @@ pub enum TraceEvent<'a> {
         /// When the wait began, if that is known.
         since: Option<Time>,
     },
-    /// A packet of a client program or of a check arrives, or one for them. The packets that servers have exchanged during their boot are
-    /// reported at time 0. It is an [annotation](TraceEvent::is_annotation).
+    /// A packet of a client program or of a check arrives, or one for them. The packets that servers have
+    /// exchanged during their boot are reported at time 0. It is an [annotation](TraceEvent::is_annotation).
     Packet {
         /// The sender.
         src: PacketHost,
@@ -136,7 +142,8 @@ pub enum TraceEvent<'a> {
 }
 
 impl TraceEvent<'_> {
-    /// Returns whether the event only shows what happens inside a node or outside the cluster. Such events are not counted, and are no part of the digest.
+    /// Returns whether the event only shows what happens inside a node or outside the cluster.
+    /// Such events are not counted, and are no part of the digest.
     pub fn is_annotation(&self) -> bool {
         matches!(
             self,
@@ -164,8 +171,8 @@ pub struct Envelope {
 /// Reason why a message was dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Cause {
-    /// The message was lost at random. Also used for a message that was never [sent](Payload::was_sent), because it was too long or
-    /// would have waited too long for bandwidth.
+    /// The message was lost at random. Also used for a message that was never [sent](Payload::was_sent),
+    /// because it was too long or would have waited too long for bandwidth.
     Loss,
     /// The link was cut when the message was due. The number is the index of the fault in the schedule.
     Cut(usize),

@@ -1,7 +1,7 @@
 //! Faults as data: their notation in scenario files, the nodes that they affect, and when.
 //!
-//! Each fault is one entry with both its start (included) and its end (excluded). The [network](super::network) applies faults of links, and the
-//! [simulator](super) applies faults of hosts.
+//! Each fault is one entry with both its start (included) and its end (excluded).
+//! The [network](super::network) applies faults of links, and the [simulator](super) applies faults of hosts.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -52,8 +52,8 @@ pub use schedule::{
 pub struct Fault {
     /// Start of the fault.
     pub at: Time,
-    /// Duration of the fault, or "ever": it never ends. Without this key, the fault lasts until the end of the storm, the phase with load and
-    /// faults.
+    /// Duration of the fault, or "ever": it never ends.
+    /// Without this key, the fault lasts until the end of the storm, the phase with load and faults.
     #[serde(rename = "for", default, skip_serializing_if = "Option::is_none", with = "duration")]
     #[schemars(schema_with = "duration::schema")]
     pub lasts: Option<Span>,
@@ -86,19 +86,20 @@ pub enum FaultKind {
     Pause(NodeSet),
     /// Makes the clocks of nodes wrong.
     Skew(Skew),
-    /// Kills the processes of nodes, as Maelstrom does. They restart with their disks, and receive the first 10 messages and requests that
-    /// were sent to them in the meantime.
+    /// Kills the processes of nodes, as Maelstrom does. They restart with their disks, and receive the first
+    /// 10 messages and requests that were sent to them in the meantime.
     Kill(NodeSet),
     /// Starts nodes that were not there before.
     Join(NodeSet),
     /// Makes nodes slow: they handle an input only every so often.
     Busy(Busy),
-    /// Stops the processes of nodes, as Maelstrom's `pause` does. When they resume, they receive the first 10 messages and requests that
-    /// were sent to them in the meantime.
+    /// Stops the processes of nodes, as Maelstrom's `pause` does. When they resume, they receive the first 10
+    /// messages and requests that were sent to them in the meantime.
     Suspend(NodeSet),
     /// Makes disks slow, or lets them fail. It affects only nodes that say when they sync.
     Disk(DiskFault),
-    /// Holds back the messages from some nodes to others. When the fault ends, they arrive at once and in order.
+    /// Holds back the messages from some nodes to others.
+    /// When the fault ends, they arrive at once and in order.
     Hold {
         /// The senders. "rest" means all nodes that `to` does not name.
         #[schemars(schema_with = "schema_with_rest")]
@@ -162,7 +163,8 @@ pub struct Skew {
     /// How far the clocks are ahead. A negative value such as "-2s" means behind.
     #[serde(default)]
     pub offset: Offset,
-    /// Speed of the clocks: 1 is correct, 2 is twice as fast. A timer runs at the speed that its clock had when the timer was set.
+    /// Speed of the clocks: 1 is correct, 2 is twice as fast.
+    /// A timer runs at the speed that its clock had when the timer was set.
     #[serde(default)]
     pub rate: Rate,
 }
@@ -178,7 +180,8 @@ pub struct Busy {
 }
 
 impl Fault {
-    /// Returns the (start, end) of the fault. A permanent fault ends at [`Time::MAX`]. A `Join` lasts from time 0 until its nodes join.
+    /// Returns the (start, end) of the fault. A permanent fault ends at [`Time::MAX`].
+    /// A `Join` lasts from time 0 until its nodes join.
     pub fn period(&self, storm_end: Time) -> (Time, Time) {
         let end = match self.lasts {
             _ if matches!(self.fault, FaultKind::Join(_)) => return (Time::ZERO, self.at),
@@ -243,15 +246,16 @@ impl Fault {
         matches!(self.fault, FaultKind::Partition(_) | FaultKind::Cut { .. })
     }
 
-    /// Returns the nodes that the fault takes down or pauses forever. `None` for `Busy`, whose nodes still answer, and for `Join`, whose
-    /// nodes are not members until they join.
+    /// Returns the nodes that the fault takes down or pauses forever. `None` for `Busy`, whose nodes still
+    /// answer, and for `Join`, whose nodes are not members until they join.
     pub fn permanently_down(&self) -> Option<&NodeSet> {
         let stops_nodes = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
         self.hosts().filter(|_| stops_nodes && self.lasts == Some(Span::FOREVER))
     }
 
-    /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links, clocks, disks, threads and clients,
-    /// for an aimed fault, which adds a fault of its own, and for a stop, whose hosts stay up.
+    /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links,
+    /// clocks, disks, threads and clients, for an aimed fault, which adds a fault of its own, and for a stop,
+    /// whose hosts stay up.
     pub fn hosts(&self) -> Option<&NodeSet> {
         if let FaultKind::NewAddress(new) = &self.fault {
             return Some(&new.nodes);
@@ -279,7 +283,8 @@ impl Fault {
         }
     }
 
-    /// Returns the affected [`hosts`](Fault::hosts) that are members of the cluster, in the order of the scenario file.
+    /// Returns the affected [`hosts`](Fault::hosts) that are members of the cluster, in the order of the
+    /// scenario file.
     pub(super) fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
         let hosts = self.hosts().into_iter().flat_map(NodeSet::iter);
         hosts.filter(|node| members.contains(*node)).collect()

@@ -1,6 +1,7 @@
 //! Applies faults to a running cluster: takes nodes down, pauses them, starts them again and resumes them.
 //!
-//! All faults of an instant begin or end first. Only then do nodes restart or resume, and only those that no remaining fault affects.
+//! All faults of an instant begin or end first.
+//! Only then do nodes restart or resume, and only those that no remaining fault affects.
 
 use super::aimed_faults::{AimedHit, WaitingFault};
 use super::disk::{DataLoss, Disks};
@@ -29,7 +30,8 @@ pub(super) struct FaultSchedule {
     pub(super) storm_end: Time,
     /// For each fault, the number of messages that were dropped because it cut their links.
     pub(super) drops_by_fault: Vec<u64>,
-    /// Messages that a `hold` fault keeps back until it ends, as (fault index, message slot), in the order of their arrival.
+    /// Messages that a `hold` fault keeps back until it ends, as (fault index, message slot), in the order of
+    /// their arrival.
     pub(super) held: Vec<(usize, u32)>,
     /// Indices of the faults that deviations added, each with what it loses if it is a crash.
     pub(super) from_deviations: Vec<(usize, DataLoss)>,
@@ -121,7 +123,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         Surroundings { now: *now, faults, network, env, disks }
     }
 
-    /// Begins and ends all faults of this instant. Then starts and resumes the nodes that no other fault affects.
+    /// Begins and ends all faults of this instant.
+    /// Then starts and resumes the nodes that no other fault affects.
     pub(super) fn apply_fault_transitions(&mut self, now: Time) {
         let mut ended_faults = Vec::new();
         while let Some(transition) = self.faults.transitions.pop_if(|transition| transition.at == now) {
@@ -256,7 +259,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Kills the process of a node. Unlike after a crash, a limited number of inputs are queued for it until it restarts.
+    /// Kills the process of a node.
+    /// Unlike after a crash, a limited number of inputs are queued for it until it restarts.
     fn kill(&mut self, id: NodeId) {
         let earlier_crashes = self.faults.crashes.len();
         if self.hosts[id.index()].down_faults == 0 {

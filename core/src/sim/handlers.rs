@@ -1,4 +1,5 @@
-//! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the handler requested.
+//! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the
+//! handler requested.
 
 use super::clock::Clocks;
 use super::disk::Disk;
@@ -46,7 +47,8 @@ impl NodeEnvironment {
 const ONE_HANDLER: &str = "one handler runs at a time";
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Gives a node an input. Not inlined, because it is rarely called: most inputs go through [`dispatch_message`](Sim::dispatch_message).
+    /// Gives a node an input. Not inlined, because it is rarely called: most inputs go through
+    /// [`dispatch_message`](Sim::dispatch_message).
     #[inline(never)]
     pub(super) fn dispatch_input(&mut self, id: NodeId, input: InputOf<N>, source: Source) {
         self.begin_input(id, source);
@@ -82,7 +84,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Gives a node the message in `slot` of `in_flight`. The message is moved only once, from there to the handler.
+    /// Gives a node the message in `slot` of `in_flight`.
+    /// The message is moved only once, from there to the handler.
     #[inline(always)]
     pub(super) fn dispatch_message(&mut self, id: NodeId, from: NodeId, slot: u32) {
         self.begin_input(id, Source::Peer(from));
@@ -129,7 +132,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects_rare(id, outbox);
     }
 
-    /// Gives an event to the [kernel](Node::kernel) of a node, if it has one. Returns whether the kernel has consumed the event.
+    /// Gives an event to the [kernel](Node::kernel) of a node, if it has one.
+    /// Returns whether the kernel has consumed the event.
     ///
     /// [`KernelEvent::Kill`] gets the running node added.
     #[inline(always)]
@@ -151,7 +155,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         is_consumed
     }
 
-    /// Gives the hosts of clients an event that concerns a node. Returns the input that they have for this node.
+    /// Gives the hosts of clients an event that concerns a node.
+    /// Returns the input that they have for this node.
     pub(super) fn notify_client_hosts(
         &mut self,
         id: NodeId,
@@ -183,7 +188,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects_rare(id, effects);
     }
 
-    /// Calls [`apply_effects`](Sim::apply_effects) without inlining it, so that callers outside the fast path share one copy of its code.
+    /// Calls [`apply_effects`](Sim::apply_effects) without inlining it, so that callers outside the fast path
+    /// share one copy of its code.
     #[inline(never)]
     fn apply_effects_rare(&mut self, id: NodeId, outbox: Box<Outbox<N>>) {
         self.apply_effects(id, outbox);
@@ -210,14 +216,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Applies all effects, and puts the empty outbox back. Owning it allows borrowing its messages while `self` is mutated.
+    /// Applies all effects, and puts the empty outbox back.
+    /// Owning it allows borrowing its messages while `self` is mutated.
     #[inline(always)]
     fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         let mut receivers = &outbox.receivers[..];
         for effect in &mut outbox.effects {
             match effect {
                 QueuedEffect::SendToMany(count, message) => {
-                    // The receivers are distinct, so these sends cannot repeat each other, and one check serves them all.
+                    // The receivers are distinct, so these sends cannot repeat each other, and one check
+                    // serves them all.
                     let may_repeat = self.network.may_repeat();
                     let batch;
                     (batch, receivers) = receivers.split_at(*count as usize);

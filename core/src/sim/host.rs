@@ -1,7 +1,7 @@
 //! A host: the place where a node runs, with its disk, its timers and, while it is paused, its inbox.
 //!
-//! A host knows no event queue and no network. Each `set_timer` call gets a generation number. If the node resets or cancels the timer,
-//! the old generation is stale and does not fire.
+//! A host knows no event queue and no network. Each `set_timer` call gets a generation number.
+//! If the node resets or cancels the timer, the old generation is stale and does not fire.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -65,7 +65,8 @@ impl<N: Node> Clone for QueuedInput<N> {
     }
 }
 
-/// The host of one node. It starts at a cache line: in large clusters most deliveries miss the cache, and a gossip node fits in one line.
+/// The host of one node. It starts at a cache line: in large clusters most deliveries miss the cache, and a
+/// gossip node fits in one line.
 #[derive(Debug)]
 #[repr(align(64))]
 pub(crate) struct Host<N: Node> {
@@ -78,7 +79,8 @@ pub(crate) struct Host<N: Node> {
     pub(crate) down_faults: u32,
     /// Number of faults that pause the host.
     pub(crate) pause_faults: u32,
-    /// Whether the host's last pause has just ended. The host resumes once all other faults that end at this instant have ended, too.
+    /// Whether the host's last pause has just ended.
+    /// The host resumes once all other faults that end at this instant have ended, too.
     pub(crate) resume_pending: bool,
     /// State that few inputs need, stored apart to keep the host small.
     cold_state: Option<Box<HostColdState<N>>>,
@@ -141,7 +143,8 @@ impl<N: Node> Host<N> {
         node
     }
 
-    /// Records the time of an input. Returns whether the host may have received another input at the same instant.
+    /// Records the time of an input.
+    /// Returns whether the host may have received another input at the same instant.
     pub(crate) fn record_input_time(&mut self, now: Time) -> MayRepeat {
         if std::mem::replace(&mut self.last_input, now) == now { MayRepeat::Possibly } else { MayRepeat::No }
     }
@@ -151,8 +154,9 @@ impl<N: Node> Host<N> {
         self.last_input == time
     }
 
-    /// Returns the timestamp for a fault that happens now: `now`, or 1 ns later if the host has already received an input at this instant.
-    /// With equal timestamps, judges would wrongly order the fault before that input.
+    /// Returns the timestamp for a fault that happens now: `now`, or 1 ns later if the host has already
+    /// received an input at this instant. With equal timestamps, judges would wrongly order the fault before
+    /// that input.
     pub(crate) fn timestamp_after_inputs(&self, now: Time) -> Time {
         now + Span::from_nanos(u64::from(self.last_input == now))
     }
@@ -252,7 +256,8 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
         }
     }
 
-    /// Removes a timer that fires. Returns `false` if the timer is stale: the node has set it again, with a new generation, or cancelled it.
+    /// Removes a timer that fires. Returns `false` if the timer is stale: the node has set it again, with a
+    /// new generation, or cancelled it.
     pub(crate) fn fire(&mut self, timer: T, generation: u64) -> bool {
         let Ok(i) = self.find(timer) else { return false };
         let is_current = self.0[i].generation == generation;

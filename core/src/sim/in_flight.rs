@@ -1,4 +1,5 @@
-//! Messages, responses and service requests that are still in flight. The digest covers all three; a trace lists the messages at its end.
+//! Messages, responses and service requests that are still in flight.
+//! The digest covers all three; a trace lists the messages at its end.
 
 use std::hash::Hasher;
 
@@ -13,7 +14,8 @@ use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Visits the messages that were neither delivered nor dropped: those in flight, and those that wait for a killed or paused node.
+    /// Visits the messages that were neither delivered nor dropped: those in flight, and those that wait for
+    /// a killed or paused node.
     fn for_each_undelivered<'s>(&'s self, visit: &mut dyn FnMut(Envelope, &'s N::Message)) {
         for (envelope, message) in self.in_flight.iter() {
             visit(*envelope, message);
@@ -24,7 +26,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         };
         self.backlogs.for_each(&mut visit_queued);
-        // Inputs wait in an inbox only while a node is paused or syncs its disk. Most runs have neither, and skip this loop.
+        // Inputs wait in an inbox only while a node is paused or syncs its disk.
+        // Most runs have neither, and skip this loop.
         if self.counters.held > 0 || N::DURABILITY.needs_sync() {
             for node in (0..self.env.members.id_count()).map(NodeId) {
                 let Some(cold) = self.hosts[node.index()].cold_state() else { continue };
@@ -47,7 +50,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.observer = Some(observer);
     }
 
-    /// Hashes everything that is in flight or queued for a node. No sort is needed, because equal runs store these items in the same order.
+    /// Hashes everything that is in flight or queued for a node.
+    /// No sort is needed, because equal runs store these items in the same order.
     pub(super) fn hash_of_in_flight(&self) -> u64 {
         let mut hasher = WordHasher::default();
         self.for_each_undelivered(&mut |Envelope { src, dst, sent }, message| {
@@ -69,7 +73,8 @@ fn sort_by_sending(messages: &mut [(Envelope, &dyn Payload)]) {
     messages.cold_sort_by_key(|(Envelope { src, dst, sent }, _)| (*sent, *src, *dst));
 }
 
-/// Returns the number of messages that the network carries. Those that wait for a killed or paused node have left it.
+/// Returns the number of messages that the network carries.
+/// Those that wait for a killed or paused node have left it.
 pub fn count_in_flight<N: Node, W>(sim: &Sim<'_, N, W>) -> usize {
     sim.in_flight.len()
 }

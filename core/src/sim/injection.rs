@@ -1,6 +1,7 @@
 //! Injects deviations during a run, and records injection points.
 //!
-//! An injection point is a sent message, a node's input, or an event of its disk. Runs that neither inject nor record skip this module.
+//! An injection point is a sent message, a node's input, or an event of its disk.
+//! Runs that neither inject nor record skip this module.
 
 use std::ops::Range;
 
@@ -35,7 +36,8 @@ pub(super) struct FaultInjector {
     was_injected: Vec<bool>,
     /// Number of deviations that have not been injected yet.
     remaining: usize,
-    /// The time range in which injection points are recorded. Recording begins only after the last deviation was injected.
+    /// The time range in which injection points are recorded.
+    /// Recording begins only after the last deviation was injected.
     recorded_range: Range<Time>,
     recorded: Vec<InjectionPoint>,
     /// The instant to which `counts` refers.
@@ -83,7 +85,8 @@ impl FaultInjector {
         self.remaining > 0 && self.deviations.iter().any(|deviation| deviation.injection_point().at == now)
     }
 
-    /// Looks for a deviation at this injection point, and otherwise records the point. `due` is `None` if the message is lost anyway.
+    /// Looks for a deviation at this injection point, and otherwise records the point.
+    /// `due` is `None` if the message is lost anyway.
     fn inject_or_record(&mut self, now: Time, target: InjectionTarget, due: Option<Time>) -> InjectionResult {
         let is_recording = self.recorded_range.contains(&now);
         let has_deviation_now = self.has_deviation_at(now);
@@ -120,7 +123,8 @@ impl FaultInjector {
         1
     }
 
-    /// Notes that the recorded input at `index` changed the durable state. If the input is a message, also marks the point of its sending.
+    /// Notes that the recorded input at `index` changed the durable state.
+    /// If the input is a message, also marks the point of its sending.
     fn mark_state_changed(&mut self, index: usize) {
         self.recorded[index].bears = true;
         let InjectionPointId { at, what, .. } = self.recorded[index].decided;
@@ -175,7 +179,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     crate::former_name!(decisions => injection_points(self: &mut Self) -> &[InjectionPoint]);
 
-    /// Returns the indices of the deviations that were not injected, because their message or input did not occur.
+    /// Returns the indices of the deviations that were not injected, because their message or input did not
+    /// occur.
     pub fn missed_deviations(&self) -> Vec<usize> {
         self.fault_injector.as_deref().map_or_else(Vec::new, FaultInjector::list_missed)
     }
@@ -231,7 +236,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.inject_disk_fault(node, DiskEvent::Sync);
     }
 
-    /// Injects a fault after a handler that has left unsynced writes. Each state that a crash can leave is an injection point.
+    /// Injects a fault after a handler that has left unsynced writes.
+    /// Each state that a crash can leave is an injection point.
     #[cold]
     #[inline(never)]
     pub(super) fn inject_write_fault(&mut self, node: NodeId) {
@@ -254,7 +260,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Injects the deviation at this event of a disk, or else records the point. Returns whether there was a deviation.
+    /// Injects the deviation at this event of a disk, or else records the point.
+    /// Returns whether there was a deviation.
     fn inject_disk_fault(&mut self, node: NodeId, event: DiskEvent) -> bool {
         self.detect_state_change();
         let Some(injector) = &mut self.fault_injector else { return false };
@@ -273,7 +280,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Removes the injector when it has nothing left to inject or to record, so that the rest of the run is faster.
+    /// Removes the injector when it has nothing left to inject or to record, so that the rest of the run is
+    /// faster.
     fn drop_finished_injector(&mut self) {
         let is_done =
             |injector: &FaultInjector| injector.remaining == 0 && injector.recorded_range.is_empty();
@@ -284,7 +292,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Adds the crash, wipe or pause of deviation number `index` to the fault schedule, starting at the current input.
+    /// Adds the crash, wipe or pause of deviation number `index` to the fault schedule, starting at the
+    /// current input.
     fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
         self.record_rare(TraceEvent::Deviates(index, deviation), deviation);
         let Some((side, fault)) = deviation.to_node_fault() else { return };

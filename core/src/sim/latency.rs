@@ -7,7 +7,8 @@ use crate::base::distribution::{Distribution, allow_string};
 use crate::base::rng::Stream;
 use crate::base::time::Span;
 
-/// Time from the sending of a message until its arrival. A duration without a distribution means a constant latency.
+/// Time from the sending of a message until its arrival.
+/// A duration without a distribution means a constant latency.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(transform = allow_plain_duration)]

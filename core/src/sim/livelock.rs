@@ -1,8 +1,9 @@
-//! Detection of livelocks: events at one instant that cause each other without end, so that time does not advance.
+//! Detection of livelocks: events at one instant that cause each other without end, so that time does not
+//! advance.
 //!
-//! The number of events alone proves nothing, because a large cluster may have millions at one instant. Instead, the check counts *waves*. A wave
-//! consists of all events that are pending when it begins; the events that they cause form the next wave. A finite chain of events ends after few
-//! waves.
+//! The number of events alone proves nothing, because a large cluster may have millions at one instant.
+//! Instead, the check counts *waves*. A wave consists of all events that are pending when it begins; the
+//! events that they cause form the next wave. A finite chain of events ends after few waves.
 
 use super::Sim;
 use super::pending::ScheduledEvent;
@@ -11,18 +12,20 @@ use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-/// Number of events at one instant after which the run is checked for a livelock, unless set by [`Sim::with_livelock_threshold`].
+/// Number of events at one instant after which the run is checked for a livelock, unless set by
+/// [`Sim::with_livelock_threshold`].
 const LIVELOCK_THRESHOLD: u64 = 1_000_000;
 
-/// Maximum number of waves at one instant, per node. The limit grows with the cluster, because a message may be forwarded through every node.
+/// Maximum number of waves at one instant, per node.
+/// The limit grows with the cluster, because a message may be forwarded through every node.
 const MAX_WAVES_PER_NODE: u64 = 4;
 /// Number of waves that are allowed on top of the per-node limit, as headroom for small clusters.
 const EXTRA_WAVES: u64 = 100;
 
 /// Maximum number of messages in flight, for each combination of a link and a client request.
 const MAX_MESSAGES_PER_LINK: u64 = 4;
-/// Additional messages allowed in flight, as a multiple of the livelock threshold. Without a limit on messages, an endless flood would exhaust
-/// the memory before it reached the limit on waves.
+/// Additional messages allowed in flight, as a multiple of the livelock threshold. Without a limit on
+/// messages, an endless flood would exhaust the memory before it reached the limit on waves.
 const EXTRA_MESSAGES_FACTOR: u64 = 4;
 
 /// State of livelock detection for the current instant.
@@ -59,8 +62,9 @@ struct Waves {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns whether this instant has too many messages in flight, or too many waves (rounds of events, each caused by the one before).
-    /// Also begins the next wave, by queueing the marker for its end. A timer storm counts as a livelock, too.
+    /// Returns whether this instant has too many messages in flight, or too many waves (rounds of events,
+    /// each caused by the one before). Also begins the next wave, by queueing the marker for its end. A timer
+    /// storm counts as a livelock, too.
     #[cold]
     #[inline(never)]
     pub(super) fn is_livelocked(&mut self) -> bool {

@@ -1,7 +1,9 @@
-//! The path of a message between nodes, in the order of this file: it is sent, delayed by bandwidth limits and deviations, passed through
-//! Maelstrom's stdout pipe and delivery queue (the *deliverer*), and finally delivered, queued or dropped.
+//! The path of a message between nodes, in the order of this file: it is sent, delayed by bandwidth limits
+//! and deviations, passed through Maelstrom's stdout pipe and delivery queue (the *deliverer*), and finally
+//! delivered, queued or dropped.
 //!
-//! All steps are here. The models that they ask for delays and losses are `network`, `bandwidth`, `injection`, `pipes` and `deliverer`.
+//! All steps are here. The models that they ask for delays and losses are `network`, `bandwidth`,
+//! `injection`, `pipes` and `deliverer`.
 
 use std::borrow::Borrow;
 
@@ -65,7 +67,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Slow path of sending: applies bandwidth limits and deviations to the `planned` delivery, and handles duplicates.
+    /// Slow path of sending: applies bandwidth limits and deviations to the `planned` delivery, and handles
+    /// duplicates.
     #[cold]
     #[inline(never)]
     fn send_adjusted(&mut self, envelope: Envelope, planned: Delivery, message: N::Message) {
@@ -106,7 +109,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Moves a message into the next bandwidth queue on its route. `ticket` identifies the message in `send_queues`.
+    /// Moves a message into the next bandwidth queue on its route.
+    /// `ticket` identifies the message in `send_queues`.
     pub(super) fn reach_link(&mut self, ticket: u32) {
         let Some(queues) = &mut self.send_queues else { return };
         let (transit, delivery) = queues.take_next_step(ticket, self.now, &mut self.network);
@@ -121,7 +125,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.forward(transit.with_message(Some((slot, delivery))));
     }
 
-    /// Schedules the arrival of a message at its next bandwidth queue, or its delivery if it has passed the last one.
+    /// Schedules the arrival of a message at its next bandwidth queue, or its delivery if it has passed the
+    /// last one.
     fn forward(&mut self, transit: Transit) {
         let Some(queues) = &mut self.send_queues else { return };
         if let Some((slot, delivery)) = queues.forward(transit, self.now, &mut self.queue) {
@@ -146,7 +151,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Schedules the delivery of the message at index `slot` of `in_flight`.
     ///
-    /// The ideal profile has no `deliverers`, and queues the delivery directly. Otherwise the message first passes the sender's stdout pipe.
+    /// The ideal profile has no `deliverers`, and queues the delivery directly.
+    /// Otherwise the message first passes the sender's stdout pipe.
     #[inline(always)]
     fn schedule_stored(&mut self, due: Time, envelope: Envelope, slot: u32) {
         match self.deliverers {
@@ -179,7 +185,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Takes the next item from the queue of an idle deliverer and schedules its delivery. Drops messages whose link is cut.
+    /// Takes the next item from the queue of an idle deliverer and schedules its delivery.
+    /// Drops messages whose link is cut.
     fn start_next_delivery(&mut self, node: NodeId) {
         while let Some((deadline, item)) = self.deliverers().next(node) {
             if let DeliveryItem::Message(slot) = item {
@@ -209,7 +216,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.start_next_delivery(node);
     }
 
-    /// Delivers a message that is due. If no fault can interfere, it is recorded in place and moved only once, from its slot to the node.
+    /// Delivers a message that is due.
+    /// If no fault can interfere, it is recorded in place and moved only once, from its slot to the node.
     #[inline(always)]
     pub(super) fn deliver_fast_path(&mut self, slot: u32, dst: NodeId) {
         let is_direct = self.network.is_direct() && self.fault_injector.is_none();
@@ -240,7 +248,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.handle_arrival(envelope, message);
     }
 
-    /// Handles a message on a link that the fault with index `fault` has cut: a `hold` fault keeps it for later, any other drops it.
+    /// Handles a message on a link that the fault with index `fault` has cut: a `hold` fault keeps it for
+    /// later, any other drops it.
     #[inline(never)]
     fn hold_or_drop(&mut self, slot: u32, fault: usize) {
         if !self.faults.try_hold(fault, slot) {
@@ -254,7 +263,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.deliver_slow_path(slot, self.in_flight.get(slot).0.dst);
     }
 
-    /// Handles a message that reaches its receiver: delivers, queues or drops it, depending on the receiver's state.
+    /// Handles a message that reaches its receiver: delivers, queues or drops it, depending on the receiver's
+    /// state.
     pub(super) fn handle_arrival(&mut self, envelope: Envelope, message: N::Message) {
         let Envelope { src, dst, sent } = envelope;
         if self.fault_injector.is_some() {
@@ -308,7 +318,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message, failure: SendFailure) {
-        // The digest hashes `code` in place of a `Cause`. The variants of `Cause` hash as 0 to 6, so these two continue with 7 and 8.
+        // The digest hashes `code` in place of a `Cause`.
+        // The variants of `Cause` hash as 0 to 6, so these two continue with 7 and 8.
         let (counter, code) = match failure {
             SendFailure::QueueFull => (&mut self.counters.overflows, 7_u32),
             SendFailure::TooLong => (&mut self.counters.too_long, 8),

@@ -1,12 +1,15 @@
-//! The simulator: a cluster of nodes on a virtual clock and a seeded network. This module knows no protocol and no file.
+//! The simulator: a cluster of nodes on a virtual clock and a seeded network.
+//! This module knows no protocol and no file.
 //!
-//! [`Sim::run`] takes events in a total order (instant, sequence), hands each one to the node that it concerns, and applies the
-//! node's effects. At one instant, faults begin and end first; all other events follow in the order in which they were scheduled.
-//! Every event is a [`TraceEvent`]. Its hash is folded into the [digest](Sim::digest), whether or not the run is observed. The digest also covers
-//! what is still in flight.
+//! [`Sim::run`] takes events in a total order (instant, sequence), hands each one to the node that it
+//! concerns, and applies the node's effects. At one instant, faults begin and end first; all other events
+//! follow in the order in which they were scheduled. Every event is a [`TraceEvent`]. Its hash is folded into
+//! the [digest](Sim::digest), whether or not the run is observed. The digest also covers what is still in
+//! flight.
 //!
-//! A run has two kinds of observers. An [`EventCollector`] knows the node's types and sees only the events that nodes emit. An [`Observer`]
-//! sees every event without types, so the simulator is compiled once for each node type, however many tools observe it.
+//! A run has two kinds of observers. An [`EventCollector`] knows the node's types and sees only the events
+//! that nodes emit. An [`Observer`] sees every event without types, so the simulator is compiled once for
+//! each node type, however many tools observe it.
 
 use std::sync::Arc;
 
@@ -115,9 +118,11 @@ pub use self::{
     RunOutcome as Stop, TraceEvent as Record,
 };
 
-/// Version of the code that determines digests: the simulator, the protocols and workloads of this crate, and the hashing of events.
+/// Version of the code that determines digests: the simulator, the protocols and workloads of this crate, and
+/// the hashing of events.
 ///
-/// Increase it when an unchanged scenario gets another digest. Versions 1 to 3 are the commits c4fe1c9, 4655519 and f3a9ab5.
+/// Increase it when an unchanged scenario gets another digest.
+/// Versions 1 to 3 are the commits c4fe1c9, 4655519 and f3a9ab5.
 pub const ENGINE: u32 = 8;
 
 /// A simulated cluster in virtual time.
@@ -145,7 +150,8 @@ pub struct Sim<'a, N: Node, W = ()> {
     // Messages between nodes, in the order in which `messages.rs` uses the fields.
     serialization_check: SerializationCheck,
     network: Network,
-    /// Whether sending takes the slow path, because there is a fault injector, a limit on bandwidth or message size, or an observer of sends.
+    /// Whether sending takes the slow path, because there is a fault injector, a limit on bandwidth or
+    /// message size, or an observer of sends.
     adjusts_deliveries: bool,
     send_queues: Option<Box<SendQueues>>,
     in_flight: Slab<(Envelope, N::Message)>,
@@ -185,8 +191,9 @@ struct RunBounds {
     stops_at: Time,
     /// The loop stops before the first event at this instant or later.
     pauses_at: Time,
-    /// Events before this instant take the fast path, which does not check for faults, client operations or the end of the run.
-    /// Delivering a message moves this instant only if the delivery starts an injected fault.
+    /// Events before this instant take the fast path, which does not check for faults, client operations or
+    /// the end of the run. Delivering a message moves this instant only if the delivery starts an injected
+    /// fault.
     next_check: Time,
     /// Whether the run has a reactor, so that any event may move `next_check`.
     reacts: bool,
@@ -196,7 +203,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Creates a cluster. Its nodes start with [`run`](Sim::run).
     ///
     /// # Panics
-    /// If an operation or a fault refers to a node outside the cluster, or if a fault still has parts to be drawn from the seed.
+    /// If an operation or a fault refers to a node outside the cluster, or if a fault still has parts to be
+    /// drawn from the seed.
     pub fn new(setup: Setup<N>, collector: W) -> Sim<'a, N, W> {
         let count = setup.members.id_count();
         let do_clients_wait = setup.profile == Profile::Maelstrom || N::client_hosts(&setup.config).is_some();
@@ -300,15 +308,16 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     crate::former_name!(watched_by => with_observer(self: Self, observer: &'a mut dyn Observer) -> Sim<'a, N, W>);
 
-    /// Turns off the hashing of events, which takes up to a quarter of a run's time. The run then has no digest.
+    /// Turns off the hashing of events, which takes up to a quarter of a run's time.
+    /// The run then has no digest.
     #[must_use]
     pub fn without_digest(mut self) -> Self {
         self.digest.is_skipped = true;
         self
     }
 
-    /// Sets the number of events at one instant after which the run is checked for a [livelock](RunOutcome::Livelock). Use a lower number
-    /// for nodes with slow handlers.
+    /// Sets the number of events at one instant after which the run is checked for a
+    /// [livelock](RunOutcome::Livelock). Use a lower number for nodes with slow handlers.
     #[must_use]
     pub fn with_livelock_threshold(mut self, livelock_threshold: u64) -> Self {
         self.livelock.threshold = livelock_threshold;
@@ -317,8 +326,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     crate::former_name!(most_at_one_instant => with_livelock_threshold(self: Self, livelock_threshold: u64) -> Self);
 
-    /// Starts the nodes and processes events until all operations have ended and the run's time is over. Faults scheduled at time 0
-    /// begin before the nodes start.
+    /// Starts the nodes and processes events until all operations have ended and the run's time is over.
+    /// Faults scheduled at time 0 begin before the nodes start.
     pub fn run(&mut self) -> RunOutcome {
         let outcome = self.process_events();
         self.report_logs();
@@ -370,7 +379,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.faults.transitions.last().map_or(Time::MAX, |transition| transition.at)
     }
 
-    /// Recomputes when the event loop must next leave its fast path: for a fault transition, a closed-loop operation, a pause or the end.
+    /// Recomputes when the event loop must next leave its fast path: for a fault transition, a closed-loop
+    /// operation, a pause or the end.
     fn update_next_check(&mut self) {
         let end =
             if self.clients.has_unfinished() { Time::MAX } else { self.bounds.end + Span::from_nanos(1) };
@@ -378,7 +388,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.bounds.next_check = next.min(end).min(self.bounds.pauses_at).min(self.next_reaction());
     }
 
-    /// Processes a queued event, the start or end of a fault, or a closed-loop client's request. Returns `false` if the run is over.
+    /// Processes a queued event, the start or end of a fault, or a closed-loop client's request.
+    /// Returns `false` if the run is over.
     fn step(&mut self) -> bool {
         // Any handler may have sent a packet to a client.
         if self.has_client_hosts() || self.bounds.reacts {
@@ -471,14 +482,16 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.notify_observer(event);
     }
 
-    /// Like [`record`](Sim::record), for events outside the fast path of messages. It is slower, but its hashing code is not compiled again for each node type.
+    /// Like [`record`](Sim::record), for events outside the fast path of messages.
+    /// It is slower, but its hashing code is not compiled again for each node type.
     fn record_rare(&mut self, event: TraceEvent<'_>, payload: &impl Serialize) {
         self.counters.events += 1;
         self.digest.add_rare(&event, payload);
         self.notify_observer(event);
     }
 
-    /// Reports an event to the observer. Inlined, so that the event is never written to memory if there is no observer.
+    /// Reports an event to the observer.
+    /// Inlined, so that the event is never written to memory if there is no observer.
     #[inline(always)]
     fn notify_observer(&mut self, event: TraceEvent<'_>) {
         if let Some(observer) = &mut self.observer {

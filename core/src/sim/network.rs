@@ -1,8 +1,9 @@
-//! The seeded network: draws the latency, loss and duplication of each message, and tracks which links are cut. It knows no clock and no
-//! contents of messages.
+//! The seeded network: draws the latency, loss and duplication of each message, and tracks which links are
+//! cut. It knows no clock and no contents of messages.
 //!
-//! The delivery of a message is drawn when it is sent, from a random key that identifies the message. Cuts are checked when it is due.
-//! The network stores its active faults instead of a table of links, so the cost of a message depends only on the number of these faults.
+//! The delivery of a message is drawn when it is sent, from a random key that identifies the message. Cuts
+//! are checked when it is due. The network stores its active faults instead of a table of links, so the cost
+//! of a message depends only on the number of these faults.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -68,7 +69,8 @@ pub struct Network {
     client_keys: DomainKeys,
     base: LinkModel,
     pair_latency: Latency,
-    /// Random key for the fixed latency of each pair of nodes. Unlike `keys`, it stays the same when the run is reseeded.
+    /// Random key for the fixed latency of each pair of nodes.
+    /// Unlike `keys`, it stays the same when the run is reseeded.
     pair_key: Key,
     client_latency: Latency,
     static_overrides: Vec<Override>,
@@ -76,7 +78,8 @@ pub struct Network {
     edges: Option<Arc<EdgeLatencies>>,
     /// Whether all links have the same properties at present.
     is_uniform: bool,
-    /// Link settings from active faults. Sorted by the index of the fault, because the last one that matches a link applies.
+    /// Link settings from active faults.
+    /// Sorted by the index of the fault, because the last one that matches a link applies.
     overrides: BTreeMap<FaultIndex, Override>,
     /// The faults whose link settings have applied to a message.
     used_overrides: BitSet,
@@ -97,7 +100,8 @@ struct LinkModel {
     latency: Latency,
     loss: ChanceThreshold,
     duplicate: ChanceThreshold,
-    /// Fast path: `Some` if the latency is constant and there is no loss or duplication, so that no random draw is needed.
+    /// Fast path: `Some` if the latency is constant and there is no loss or duplication, so that no random
+    /// draw is needed.
     fixed_latency: Option<Span>,
 }
 
@@ -112,8 +116,9 @@ impl LinkModel {
         LinkModel { latency, loss, duplicate, fixed_latency }
     }
 
-    /// Draws the delivery of a message. The draws have a fixed order: loss, duplication, latency, latency of the duplicate.
-    /// So raising the loss probability loses more messages, but never saves one that was lost before.
+    /// Draws the delivery of a message. The draws have a fixed order: loss, duplication, latency, latency of
+    /// the duplicate. So raising the loss probability loses more messages, but never saves one that was lost
+    /// before.
     #[inline(always)]
     fn draw(&self, profile: Profile, now: Time, mut stream: Stream) -> Delivery {
         let is_lost = self.loss.happens(stream.next_word());
@@ -193,7 +198,8 @@ impl Network {
         if self.cuts.is_empty() { None } else { self.first_cut(src, dst) }
     }
 
-    /// Returns whether a due message can go straight to its node: no link is cut, and the profile "maelstrom" does not queue it.
+    /// Returns whether a due message can go straight to its node: no link is cut, and the profile "maelstrom"
+    /// does not queue it.
     #[inline(always)]
     pub fn is_direct(&self) -> bool {
         self.is_direct
@@ -204,7 +210,8 @@ impl Network {
         self.cuts.iter().find(|(_, cut)| cut.cuts(src, dst)).map(|(fault, _)| *fault)
     }
 
-    /// Returns the model of a link: the base settings, overridden in turn by regions, edges, static overrides and active faults.
+    /// Returns the model of a link: the base settings, overridden in turn by regions, edges, static overrides
+    /// and active faults.
     #[cold]
     fn effective_link(&mut self, src: NodeId, dst: NodeId) -> LinkModel {
         let LinkModel { mut latency, mut loss, mut duplicate, .. } = self.base;
@@ -228,7 +235,8 @@ impl Network {
         LinkModel::new(latency, loss, duplicate)
     }
 
-    /// Returns the fixed latency between two nodes. It is drawn from a key of the pair, so each call gives the same result without a table.
+    /// Returns the fixed latency between two nodes.
+    /// It is drawn from a key of the pair, so each call gives the same result without a table.
     #[cold]
     fn latency_of_pair(&self, a: NodeId, b: NodeId) -> Span {
         let key = self.pair_key.with(u64::from(a.min(b).0) << 32 | u64::from(a.max(b).0));
@@ -241,7 +249,8 @@ impl Network {
         self.client_keys.reseed(reseed, "client");
     }
 
-    /// Prepares for routing the messages of one handler call. `may_repeat` says whether the node may already have sent at this instant.
+    /// Prepares for routing the messages of one handler call.
+    /// `may_repeat` says whether the node may already have sent at this instant.
     #[inline]
     pub fn begin_sends(&mut self, now: Time, may_repeat: MayRepeat) {
         self.sends.begin_batch(now, may_repeat);
@@ -272,7 +281,8 @@ impl Network {
             (&effective, now + self.latency_of_pair(src, dst))
         };
         let delivery = match link.fixed_latency {
-            // Nothing is drawn, so `sends` need not count the message. No later one needs the count: a link is fixed for a whole instant.
+            // Nothing is drawn, so `sends` need not count the message.
+            // No later one needs the count: a link is fixed for a whole instant.
             Some(latency) => Delivery::Once(start + self.profile.quantize(latency)),
             None => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
@@ -288,7 +298,8 @@ impl Network {
         if self.fifo.is_none() { delivery } else { self.enforce_fifo_on_send(src, dst, delivery) }
     }
 
-    /// Calls [`enforce_fifo`](Network::enforce_fifo) at send time, unless bandwidth is limited: then FIFO order is enforced after queueing.
+    /// Calls [`enforce_fifo`](Network::enforce_fifo) at send time, unless bandwidth is limited: then FIFO
+    /// order is enforced after queueing.
     #[cold]
     fn enforce_fifo_on_send(&mut self, src: NodeId, dst: NodeId, delivery: Delivery) -> Delivery {
         if self.has_bandwidth { delivery } else { self.enforce_fifo(src, dst, delivery) }
@@ -315,7 +326,8 @@ impl Network {
         *last
     }
 
-    /// Returns the arrival time of a request or response between a client and a node. No fault affects these links.
+    /// Returns the arrival time of a request or response between a client and a node.
+    /// No fault affects these links.
     pub fn client_due(&mut self, client: u32, node: NodeId, direction: RpcDirection, now: Time) -> Time {
         if let Latency::Constant(span) = self.client_latency {
             return now + span;
@@ -326,8 +338,8 @@ impl Network {
         now + self.client_latency.draw(&mut link_key.with(now.as_nanos()).with(occurrence).stream())
     }
 
-    /// Returns the arrival time of a request or response between a node and a service. These links have the same latency as those between
-    /// nodes, but no fault affects them.
+    /// Returns the arrival time of a request or response between a node and a service.
+    /// These links have the same latency as those between nodes, but no fault affects them.
     pub fn service_due(
         &mut self,
         service: Service,

@@ -1,4 +1,5 @@
-//! The interface through which tools observe a run. Observers get events with type-erased payloads, and cannot change the run.
+//! The interface through which tools observe a run.
+//! Observers get events with type-erased payloads, and cannot change the run.
 
 use std::fmt;
 
@@ -13,13 +14,15 @@ use crate::node::log::LogQueue;
 use crate::node::service::Reply;
 use crate::node::wire::Payload;
 
-/// An observer of all events of a run, such as a trace or a picture. It is not generic over the node type, so it compiles once.
+/// An observer of all events of a run, such as a trace or a picture.
+/// It is not generic over the node type, so it compiles once.
 pub trait Observer {
     /// Called for each event, in order.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>);
 
-    /// Returns whether the observer reads [log lines](TraceEvent::Log). If no observer of a run does, the notes of nodes are not even formatted.
-    /// An observer that returns `false` may still get the lines that another one wants.
+    /// Returns whether the observer reads [log lines](TraceEvent::Log). If no observer of a run does, the
+    /// notes of nodes are not even formatted. An observer that returns `false` may still get the lines that
+    /// another one wants.
     fn wants_logs(&self) -> bool {
         true
     }
@@ -30,7 +33,8 @@ pub trait Observer {
         false
     }
 
-    /// Called when a node sends a message, a response or a request to a service. The events of a run show them only when they arrive.
+    /// Called when a node sends a message, a response or a request to a service.
+    /// The events of a run show them only when they arrive.
     #[doc(hidden)]
     fn see_send(&mut self, _now: Time, _src: NodeId, _dst: &dyn fmt::Display, _body: &str) {}
 
@@ -40,7 +44,8 @@ pub trait Observer {
         false
     }
 
-    /// Called after each handler of a node that [offers its state](crate::node::Node::inspect_state), before the handler's effects.
+    /// Called after each handler of a node that [offers its state](crate::node::Node::inspect_state), before
+    /// the handler's effects.
     #[doc(hidden)]
     fn see_state(&mut self, _now: Time, _node: NodeId, _state: &InspectedState) {}
 
@@ -51,7 +56,8 @@ pub trait Observer {
     }
 }
 
-/// An observer that gets no log lines and no other annotations. Runs are compared without them, because they may contain real process ids or addresses.
+/// An observer that gets no log lines and no other annotations.
+/// Runs are compared without them, because they may contain real process ids or addresses.
 #[derive(Debug)]
 pub struct WithoutLogs<O>(pub O);
 
@@ -69,7 +75,8 @@ impl<O: Observer> Observer for WithoutLogs<O> {
 
 /// The observer of a running simulation, and the log lines that it has not seen yet.
 ///
-/// The lines are reported just before the next event. A check after each handler would be plainer, but runs without an observer would pay for it.
+/// The lines are reported just before the next event.
+/// A check after each handler would be plainer, but runs without an observer would pay for it.
 #[derive(Default)]
 pub(super) struct AttachedObserver<'a> {
     pub(super) observer: Option<&'a mut dyn Observer>,

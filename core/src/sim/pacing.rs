@@ -1,7 +1,9 @@
-//! When clients send requests. In an open loop each operation begins at its scheduled time, in a closed loop when a client is idle.
+//! When clients send requests.
+//! In an open loop each operation begins at its scheduled time, in a closed loop when a client is idle.
 //!
-//! The closed loop follows Maelstrom's generator (`gen/stagger`). If no client is idle, the next request waits, and all later requests are
-//! delayed by the same amount. The configured rate is therefore a maximum. This module knows no requests, nodes or responses.
+//! The closed loop follows Maelstrom's generator (`gen/stagger`). If no client is idle, the next request
+//! waits, and all later requests are delayed by the same amount. The configured rate is therefore a maximum.
+//! This module knows no requests, nodes or responses.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -22,7 +24,8 @@ pub struct Pace {
     pub asked: u64,
     /// Lag behind the schedule at the end of the load phase.
     pub late: Span,
-    /// The part of `late` during which all clients were busy. In a real-time run, the rest of `late` means that the machine was too slow.
+    /// The part of `late` during which all clients were busy.
+    /// In a real-time run, the rest of `late` means that the machine was too slow.
     pub all_waited: Span,
 }
 
@@ -40,7 +43,8 @@ pub(super) struct Pacing {
     unfinished: usize,
     /// Closed-loop operations that have not begun, as (scheduled time, operation index), sorted latest first.
     upcoming: Vec<(Time, u32)>,
-    /// Time of the next operation, or [`Time::MAX`] if there is no next operation or if it waits for a client.
+    /// Time of the next operation, or [`Time::MAX`] if there is no next operation or if it waits for a
+    /// client.
     due: Time,
     /// `None` in an open loop.
     closed_loop: Option<ClosedLoop>,
@@ -60,7 +64,8 @@ struct ClosedLoop {
     ready: VecDeque<u32>,
     /// Number of load-phase operations that have not ended.
     load_remaining: usize,
-    /// Final-phase operations as (scheduled time, operation index), sorted latest first. They begin after the load phase.
+    /// Final-phase operations as (scheduled time, operation index), sorted latest first.
+    /// They begin after the load phase.
     final_ops: Vec<(Time, u32)>,
     pace: Pace,
 }
@@ -86,8 +91,8 @@ impl Pacing {
         Pacing { upcoming: Vec::new(), due: Time::MAX, unfinished: operations, closed_loop: None }
     }
 
-    /// Creates closed-loop pacing. `schedule` yields the time and phase of each operation; the range is that of the load phase.
-    /// If the load phase ends late, the final phase is postponed by the same amount.
+    /// Creates closed-loop pacing. `schedule` yields the time and phase of each operation; the range is that
+    /// of the load phase. If the load phase ends late, the final phase is postponed by the same amount.
     pub(super) fn closed_loop(
         schedule: &mut dyn Iterator<Item = (Time, Phase)>,
         workers: usize,
@@ -118,7 +123,8 @@ impl Pacing {
         pacing
     }
 
-    /// Returns the time of the next operation of a closed loop, or [`Time::MAX`] if there is no next operation or if it waits for a client.
+    /// Returns the time of the next operation of a closed loop, or [`Time::MAX`] if there is no next
+    /// operation or if it waits for a client.
     #[inline]
     pub(super) fn next_due(&self) -> Time {
         self.due
@@ -182,7 +188,8 @@ impl Pacing {
         }
     }
 
-    /// Records that `worker` has become idle. Its first waiting operation becomes ready, and a blocked schedule continues.
+    /// Records that `worker` has become idle.
+    /// Its first waiting operation becomes ready, and a blocked schedule continues.
     pub(super) fn mark_idle(&mut self, worker: usize, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
         closed_loop.ready.extend(closed_loop.waiting[worker].pop_front());
@@ -207,7 +214,8 @@ impl Pacing {
         }
     }
 
-    /// Recomputes `self.due`. Drops load operations that are delayed past `load_end`, and starts the final phase when the load is done.
+    /// Recomputes `self.due`. Drops load operations that are delayed past `load_end`, and starts the final
+    /// phase when the load is done.
     fn update_due(&mut self, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
         if !closed_loop.ready.is_empty() {
@@ -221,7 +229,8 @@ impl Pacing {
             && due > scheduled
             && due >= closed_loop.load_end
         {
-            // The lag has pushed the next request past the end of the load phase, so it and all later ones are never sent.
+            // The lag has pushed the next request past the end of the load phase, so it and all later ones
+            // are never sent.
             closed_loop.pace.late = closed_loop.load_end.since(scheduled);
             let unsent = std::mem::take(&mut self.upcoming).len();
             closed_loop.load_remaining -= unsent;

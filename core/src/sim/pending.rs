@@ -1,13 +1,16 @@
-//! Scheduled events: compact tokens for the queue, and the slab that stores the messages, timers and responses of these events.
+//! Scheduled events: compact tokens for the queue, and the slab that stores the messages, timers and
+//! responses of these events.
 
 use crate::base::id::NodeId;
 
 /// A scheduled event as the queue stores it, in eight bytes, because the queue moves events often.
 ///
-/// For a message, it also holds the receiver, so that the message and the receiver's host can be prefetched together.
+/// For a message, it also holds the receiver, so that the message and the receiver's host can be prefetched
+/// together.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PackedEvent {
-    /// For a message, its slot. For any other event, `MAX_MESSAGE_SLOTS` plus the number of its `ScheduledEvent` variant.
+    /// For a message, its slot.
+    /// For any other event, `MAX_MESSAGE_SLOTS` plus the number of its `ScheduledEvent` variant.
     tag: u32,
     /// For a message, its receiver. For any other event, the field of its variant.
     data: u32,
@@ -87,17 +90,20 @@ pub(super) enum ScheduledEvent {
     ServiceRequest(u32),
     /// The service's response in this slot arrives at its node.
     ServiceResponse(u32),
-    /// This node's [deliverer](super::deliverer) has waited out the latency of its current message (profile "maelstrom" only).
+    /// This node's [deliverer](super::deliverer) has waited out the latency of its current message (profile
+    /// "maelstrom" only).
     FinishDelivery(NodeId),
     /// The message in this transit slot arrives at the next bandwidth-limited link on its route.
     ReachLink(u32),
-    /// A marker for [livelock detection](super::livelock): all events of this instant that were queued before it have been processed.
+    /// A marker for [livelock detection](super::livelock): all events of this instant that were queued before
+    /// it have been processed.
     WaveEnd,
     /// The next sync of this node finishes.
     FinishSync(NodeId),
 }
 
-/// A scheduled timer of a node. It fires only if `generation` is still current, that is, if the timer was not reset or cancelled since.
+/// A scheduled timer of a node.
+/// It fires only if `generation` is still current, that is, if the timer was not reset or cancelled since.
 #[derive(Clone, Debug)]
 pub(super) struct Alarm<T> {
     pub(super) host: NodeId,
@@ -124,7 +130,8 @@ impl<T> Slab<T> {
         self.insert_with(|| item)
     }
 
-    /// Stores the result of `make` and returns its slot. The slot is allocated first, so that the item can be built in place.
+    /// Stores the result of `make` and returns its slot.
+    /// The slot is allocated first, so that the item can be built in place.
     #[inline(always)]
     pub(super) fn insert_with(&mut self, make: impl FnOnce() -> T) -> u32 {
         let slot = self.free.pop().unwrap_or_else(|| self.grow());

@@ -1,22 +1,25 @@
-//! Delay between a node's handler and the network in the profile "maelstrom". It models a process that prints messages line by line.
+//! Delay between a node's handler and the network in the profile "maelstrom".
+//! It models a process that prints messages line by line.
 //!
-//! In a real process, two messages of one handler leave some microseconds or even milliseconds apart, and other events can happen in between.
-//! Without this delay, the simulation would hide race conditions in nodes that assume both are sent at once. A node's messages leave in the order
-//! in which it printed them.
+//! In a real process, two messages of one handler leave some microseconds or even milliseconds apart, and
+//! other events can happen in between. Without this delay, the simulation would hide race conditions in nodes
+//! that assume both are sent at once. A node's messages leave in the order in which it printed them.
 
 use super::network::Profile;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, Reseed};
 use crate::base::time::{Span, Time};
 
-/// Minimum delay between a node's handler and the network. Half of all messages take one to two times this long, a
-/// quarter two to four times, and so on.
+/// Minimum delay between a node's handler and the network.
+/// Half of all messages take one to two times this long, a quarter two to four times, and so on.
 const MIN_PIPE_DELAY: Span = Span::from_nanos(10_000);
-/// Maximum number of times that [`MIN_PIPE_DELAY`] is doubled. This limits the delay in an empty pipe to about 5 ms.
+/// Maximum number of times that [`MIN_PIPE_DELAY`] is doubled.
+/// This limits the delay in an empty pipe to about 5 ms.
 const MAX_DOUBLINGS: u32 = 8;
 /// Maximum gap between two messages of a node when the second one has to wait for the first.
 const MAX_PIPE_GAP: Span = Span::from_nanos(10_000);
-/// Maximum delay caused by earlier messages in the pipe. Once this delay is reached, messages leave without gaps.
+/// Maximum delay caused by earlier messages in the pipe.
+/// Once this delay is reached, messages leave without gaps.
 const MAX_QUEUE_DELAY: Span = Span::from_millis(10);
 
 /// The stdout pipes of all nodes.
@@ -54,7 +57,8 @@ impl Pipes {
         self.keys.reseed(reseed, "pipes");
     }
 
-    /// Draws the delay of the node's next message in its stdout pipe. A message never leaves before the previous one.
+    /// Draws the delay of the node's next message in its stdout pipe.
+    /// A message never leaves before the previous one.
     pub(super) fn delay(&mut self, node: NodeId, now: Time) -> Span {
         let Some(pipe) = self.nodes.get_mut(node.index()) else { return Span::ZERO };
         if pipe.printed_at != now {

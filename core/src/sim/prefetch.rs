@@ -1,7 +1,8 @@
-//! Prefetching: in a large cluster, nearly every delivery causes a cache miss on the state of its receiver (its host).
+//! Prefetching: in a large cluster, nearly every delivery causes a cache miss on the state of its receiver
+//! (its host).
 //!
-//! The event queue sorts upcoming events in batches. After each batch, all its messages and hosts are read at once, so that the cache
-//! misses overlap. This changes no result.
+//! The event queue sorts upcoming events in batches. After each batch, all its messages and hosts are read at
+//! once, so that the cache misses overlap. This changes no result.
 
 use super::Sim;
 use crate::node::{EventOf, Node};

@@ -1,13 +1,16 @@
-//! The event queue: it returns events by time, and events of the same instant in the order in which they were pushed. It knows
-//! nothing about events except their times.
+//! The event queue: it returns events by time, and events of the same instant in the order in which they were
+//! pushed. It knows nothing about events except their times.
 //!
-//! This is a radix queue, similar to a hierarchical timing wheel. A time is read as digits of six bits, with one level for each digit. An event
-//! is stored at the level of the highest digit in which its time differs from `base`; the value of that digit selects the slot.
+//! This is a radix queue, similar to a hierarchical timing wheel. A time is read as digits of six bits, with
+//! one level for each digit. An event is stored at the level of the highest digit in which its time differs
+//! from `base`; the value of that digit selects the slot.
 //!
-//! Events are popped from the sorted list `near`. When `near` is empty, the earliest slot is sorted into it, or is spread over the lower levels
-//! if it has too many events. A push takes constant time, and an event moves at most about once per level. A warm queue does not allocate.
+//! Events are popped from the sorted list `near`. When `near` is empty, the earliest slot is sorted into it,
+//! or is spread over the lower levels if it has too many events. A push takes constant time, and an event
+//! moves at most about once per level. A warm queue does not allocate.
 //!
-//! Slots and `near` keep the order of pushing for equal times. So an event needs no sequence number and takes only 16 bytes.
+//! Slots and `near` keep the order of pushing for equal times.
+//! So an event needs no sequence number and takes only 16 bytes.
 
 use crate::base::time::Time;
 
@@ -21,12 +24,14 @@ const LEVELS: usize = 64_usize.div_ceil(DIGIT_BITS as usize);
 /// Maximum number of events that are sorted in one batch; a larger slot is spread over lower levels instead.
 /// It must not exceed 256, because a sort key has one byte for the index in the batch.
 const MAX_BATCH: usize = 128;
-/// Neighbouring slots are sorted together until they hold this many events, because a refill costs more than sorting a few events.
+/// Neighbouring slots are sorted together until they hold this many events, because a refill costs more than
+/// sorting a few events.
 const MIN_BATCH: usize = 16;
 /// Maximum length of `near`, the sorted list from which events are popped.
 const MAX_NEAR: usize = 1_024;
-/// Maximum number of events that an insertion into `near` may shift. Beyond it, `near` moves back into the levels: with a constant
-/// latency each new event is the latest one, so every insertion would shift the whole list.
+/// Maximum number of events that an insertion into `near` may shift. Beyond it, `near` moves back into the
+/// levels: with a constant latency each new event is the latest one, so every insertion would shift the whole
+/// list.
 const MAX_SHIFTED: usize = 128;
 
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +45,8 @@ struct TimedItem<T> {
 pub struct Queue<T> {
     /// Time of the last popped event. No event may be pushed for an earlier time.
     now: u64,
-    /// Reference time: an event's level is given by the highest bit in which its time differs from `base`. No event in the levels is earlier.
+    /// Reference time: an event's level is given by the highest bit in which its time differs from `base`.
+    /// No event in the levels is earlier.
     base: u64,
     /// Events before this time are in `near`, all others in the levels.
     near_end: u64,
@@ -55,7 +61,8 @@ pub struct Queue<T> {
     /// Scratch buffers for sorting: the events, and their keys `time offset << 8 | index in batch`.
     batch: Vec<TimedItem<T>>,
     sort_keys: Vec<u64>,
-    /// How many more sorts skip [`insertion_sort`], because it recently gave up on keys that were far from sorted.
+    /// How many more sorts skip [`insertion_sort`], because it recently gave up on keys that were far from
+    /// sorted.
     sort_backoff: u32,
 }
 
@@ -103,14 +110,16 @@ impl<T: Copy> Queue<T> {
         if time >= self.near_end { self.push_to_levels(event) } else { self.push_near(event) }
     }
 
-    /// Inserts an event into the sorted list `near`, and spills that list into the radix levels if insertions get expensive.
+    /// Inserts an event into the sorted list `near`, and spills that list into the radix levels if insertions
+    /// get expensive.
     #[inline(never)]
     fn push_near(&mut self, event: TimedItem<T>) {
         let time = event.time;
         let index = self.near.partition_point(|other| other.time > time);
         self.near.insert(index, event);
         let is_slow = self.near.len() > MAX_NEAR || self.near.len() - index > MAX_SHIFTED;
-        // `pop_before` can advance `base` without popping, so `near` may hold events before `base`. The levels cannot store those.
+        // `pop_before` can advance `base` without popping, so `near` may hold events before `base`.
+        // The levels cannot store those.
         if is_slow && self.near.last().is_some_and(|next| next.time >= self.base) {
             self.spill();
         }
@@ -129,7 +138,8 @@ impl<T: Copy> Queue<T> {
         Some((Time::from_nanos(next.time), next.item))
     }
 
-    /// Returns the next events, latest first, so that the caller can prefetch their data. Each sorted batch is returned only once.
+    /// Returns the next events, latest first, so that the caller can prefetch their data.
+    /// Each sorted batch is returned only once.
     #[inline]
     pub fn take_prefetch_batch(&mut self) -> Option<impl Iterator<Item = T>> {
         std::mem::take(&mut self.refilled).then(|| self.near.iter().map(|event| event.item))
@@ -146,7 +156,8 @@ impl<T: Copy> Queue<T> {
         self.near.iter().copied().chain(in_levels).map(|event| (Time::from_nanos(event.time), event.item))
     }
 
-    /// Stores an event at the radix level of the highest 6-bit digit in which its time differs from `base`. That digit selects the slot.
+    /// Stores an event at the radix level of the highest 6-bit digit in which its time differs from `base`.
+    /// That digit selects the slot.
     #[inline]
     fn push_to_levels(&mut self, event: TimedItem<T>) {
         let diff = event.time ^ self.base;
@@ -156,7 +167,8 @@ impl<T: Copy> Queue<T> {
         self.chunks.push(&mut self.slots[level][slot], event);
     }
 
-    /// Moves the earliest events of the levels into `near`, which is empty. Returns `false` if no event is due before `limit`.
+    /// Moves the earliest events of the levels into `near`, which is empty.
+    /// Returns `false` if no event is due before `limit`.
     #[inline(never)]
     fn refill(&mut self, limit: u64) -> bool {
         while let Some(level) = self.occupied.iter().position(|occupied| *occupied != 0) {
@@ -166,8 +178,9 @@ impl<T: Copy> Queue<T> {
                 return false;
             }
             self.base = start;
-            // A slot at level 0 is a single instant. Later pushes for that instant must be popped after the slot's events, so `near_end`
-            // sends them to the levels. For a slot at a higher level, `sort_into_near` raises `near_end`.
+            // A slot at level 0 is a single instant. Later pushes for that instant must be popped after the
+            // slot's events, so `near_end` sends them to the levels. For a slot at a higher level,
+            // `sort_into_near` raises `near_end`.
             self.near_end = start;
             let events = self.take_slot(level, slot);
             if level == 0 {
@@ -211,7 +224,8 @@ impl<T: Copy> Queue<T> {
         self.chunks.free_chain(events);
     }
 
-    /// Sorts the events of a slot into `near`. Adds the following slots of the level while the batch is smaller than `MIN_BATCH`.
+    /// Sorts the events of a slot into `near`.
+    /// Adds the following slots of the level while the batch is smaller than `MIN_BATCH`.
     fn sort_into_near(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
         let (start, shift) = (self.base, level as u32 * DIGIT_BITS);
         self.batch.clear();
@@ -240,7 +254,8 @@ impl<T: Copy> Queue<T> {
             events = self.take_slot(level, slot);
         }
         if shift + DIGIT_BITS > u64::BITS - 8 {
-            // At the highest levels, the time offset and the index do not fit into one key, so sort the events themselves.
+            // At the highest levels, the time offset and the index do not fit into one key, so sort the
+            // events themselves.
             self.near.extend(self.batch.iter().rev());
             self.near.sort_by_key(|event| std::cmp::Reverse(event.time));
             return;
@@ -253,7 +268,8 @@ impl<T: Copy> Queue<T> {
         self.near.extend(self.sort_keys.iter().rev().map(|key| self.batch[(key & 0xFF) as usize]));
     }
 
-    /// Moves all events of `near` back into the radix levels, when sorted insertion has become too slow. Refills return them in smaller batches.
+    /// Moves all events of `near` back into the radix levels, when sorted insertion has become too slow.
+    /// Refills return them in smaller batches.
     fn spill(&mut self) {
         self.base = self.base.max(self.now);
         self.near_end = self.base;
@@ -264,7 +280,8 @@ impl<T: Copy> Queue<T> {
     }
 }
 
-/// Sorts keys that are nearly sorted, as with constant delays. Gives up and returns `false` if it needs more than 6 moves per key.
+/// Sorts keys that are nearly sorted, as with constant delays.
+/// Gives up and returns `false` if it needs more than 6 moves per key.
 fn insertion_sort(keys: &mut [u64]) -> bool {
     let mut move_budget = 6 * keys.len();
     for start in 1..keys.len() {

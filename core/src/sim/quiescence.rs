@@ -1,7 +1,7 @@
 //! Finds out whether the nodes stop sending messages when no timer fires.
 //!
-//! Heartbeats, retries and periodic exchanges start with a timer. If messages continue without timers, each one is sent in response to
-//! an earlier one, in a chain that never ends.
+//! Heartbeats, retries and periodic exchanges start with a timer. If messages continue without timers, each
+//! one is sent in response to an earlier one, in a chain that never ends.
 
 use super::pending::ScheduledEvent;
 use super::{Sim, Time};
@@ -37,8 +37,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Counts the messages in flight that were sent at `cutoff` or earlier.
     ///
-    /// `slots` caches where in `in_flight` they can be. The plain version visits all slots, as many as the busiest moment of the run needed,
-    /// at each hop: that is quadratic in the number of nodes.
+    /// `slots` caches where in `in_flight` they can be. The plain version visits all slots, as many as the
+    /// busiest moment of the run needed, at each hop: that is quadratic in the number of nodes.
     fn count_sent_until(&self, cutoff: Time, slots: &mut Vec<u32>) -> usize {
         /// Number of free slots that are cached in addition to one for each message.
         const SPARE_SLOTS: usize = 16;

@@ -1,7 +1,8 @@
 //! The nemesis "reactive": faults that begin during the run, in response to what the nodes do.
 //!
-//! [`cues`] turns events into cues, [`rules`] says which fault follows a cue, and a [`Reactor`] runs them in rounds. This module appends its
-//! faults to the schedule as they begin. They are plain faults, so a scenario that lists them has the same run.
+//! [`cues`] turns events into cues, [`rules`] says which fault follows a cue, and a [`Reactor`] runs them in
+//! rounds. This module appends its faults to the schedule as they begin. They are plain faults, so a scenario
+//! that lists them has the same run.
 
 use super::Sim;
 use super::fault::TransitionKind::{Begin, End};
@@ -33,7 +34,8 @@ pub struct ListedFaults {
     pub untouched: Vec<usize>,
 }
 
-/// Returns the first `planned_count` faults of a run and those of its reactor. Deviations and aimed faults add others.
+/// Returns the first `planned_count` faults of a run and those of its reactor.
+/// Deviations and aimed faults add others.
 pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> ListedFaults {
     list_scheduled(&sim.faults, &sim.network, planned_count)
 }

@@ -1,4 +1,5 @@
-//! A table of the latency and loss within and between regions. It is consulted for every message, so lookups are fast.
+//! A table of the latency and loss within and between regions.
+//! It is consulted for every message, so lookups are fast.
 
 use super::latency::Latency;
 use crate::base::id::{NodeId, NodeSet};
@@ -23,7 +24,8 @@ pub struct RegionLinks {
 }
 
 impl RegionLinks {
-    /// Builds the table for a cluster of `nodes` nodes. `link(from, to)` is called for each pair of indices into `regions`.
+    /// Builds the table for a cluster of `nodes` nodes.
+    /// `link(from, to)` is called for each pair of indices into `regions`.
     pub fn new(nodes: u32, regions: &[&NodeSet], link: impl Fn(usize, usize) -> RegionLink) -> RegionLinks {
         let mut node_regions = vec![None; nodes as usize];
         for (region, set) in (0..).zip(regions) {

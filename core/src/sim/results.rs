@@ -16,23 +16,27 @@ use crate::workload::{Entry, EventCollector};
 pub enum RunOutcome {
     /// All operations ended, and the run's time is over.
     Done,
-    /// Events at this instant cause each other without end, so time does not advance. Or timers are so short that it hardly does.
+    /// Events at this instant cause each other without end, so time does not advance.
+    /// Or timers are so short that it hardly does.
     Livelock(Time),
     /// The maximum number of events was reached at this instant.
     MaxEvents(Time),
-    /// A payload cannot be sent over the wire. Checked only after [`check_serialization`](super::Sim::check_serialization).
+    /// A payload cannot be sent over the wire.
+    /// Checked only after [`check_serialization`](super::Sim::check_serialization).
     Stranded(NotSerializable),
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of all events so far, of everything that is in flight, and of the counters.
     pub fn digest(&self) -> Digest {
-        // Not `self.counters()`: it adds the clients' statistics, which change when a run is replayed from an explicit schedule.
+        // Not `self.counters()`: it adds the clients' statistics, which change when a run is replayed from an
+        // explicit schedule.
         let parts = [self.hash_of_in_flight(), stable_hash(&self.counters)];
         Digest(parts.into_iter().fold(self.digest.events, fold_digest))
     }
 
-    /// Returns the final digest of a run that has ended. It extends [`digest`](Sim::digest) by the clients' history and the fault schedule.
+    /// Returns the final digest of a run that has ended.
+    /// It extends [`digest`](Sim::digest) by the clients' history and the fault schedule.
     pub fn final_digest(&self) -> Digest {
         if self.digest.is_skipped {
             return Digest::NONE;
@@ -72,12 +76,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the node whose handler is running, and a description of its input. After a panic, this is the node that panicked.
+    /// Returns the node whose handler is running, and a description of its input.
+    /// After a panic, this is the node that panicked.
     pub fn running_handler(&self) -> Option<(NodeId, &'static str)> {
         self.handler.describe_unfinished()
     }
 
-    /// Returns the node whose handler is running, or else the first few nodes that have handled an input at this instant.
+    /// Returns the node whose handler is running, or else the first few nodes that have handled an input at
+    /// this instant.
     pub(crate) fn active_nodes(&self) -> Vec<NodeId> {
         const MAX_NODES: usize = 100;
         if let Some((node, _)) = self.running_handler() {

@@ -37,7 +37,8 @@ pub struct Anchor {
     pub number: u32,
 }
 
-/// The step after which a fault of a saved failure began. `run` ignores it, and `regress` aims the fault at it.
+/// The step after which a fault of a saved failure began.
+/// `run` ignores it, and `regress` aims the fault at it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -79,7 +80,8 @@ pub enum Cue {
         /// The index of the step, modulo their number in earlier repetitions.
         index: u64,
     },
-    /// A step with a mark. Of equal steps on one node only the first counts, so frequent ones do not hide others.
+    /// A step with a mark.
+    /// Of equal steps on one node only the first counts, so frequent ones do not hide others.
     Marked {
         /// The mark.
         mark: Mark,
@@ -132,15 +134,16 @@ pub struct Round {
 pub enum Rest {
     /// A fixed time.
     For(Span),
-    /// Until a write and further requests have succeeded, if possible at different nodes. Without any requests,
-    /// this time. A system that does not recover gets no further faults, so the checks find it as it was.
+    /// Until a write and further requests have succeeded, if possible at different nodes. Without any
+    /// requests, this time. A system that does not recover gets no further faults, so the checks find it as
+    /// it was.
     UntilRecovery(Span),
 }
 
 /// The faults of a run, or those of one idea in it: several scripts play side by side.
 ///
-/// Rounds play in their order. Only among consecutive ones that begin at an [`Anchor`], the one whose step comes
-/// first plays first.
+/// Rounds play in their order.
+/// Only among consecutive ones that begin at an [`Anchor`], the one whose step comes first plays first.
 #[derive(Clone, Debug)]
 pub struct Script {
     /// The rounds.

@@ -1,8 +1,9 @@
 //! Checks that the payloads of a simulated node can be sent over a real network.
 //!
-//! The simulator passes payloads by value, so a type that cannot be serialized would pass every simulated test and fail in a real process. To
-//! catch this, the first payload of each enum variant is serialized, parsed and compared. Later messages get spot checks at growing
-//! intervals, because a variant may fail only with some contents, for example once a list is no longer empty.
+//! The simulator passes payloads by value, so a type that cannot be serialized would pass every simulated
+//! test and fail in a real process. To catch this, the first payload of each enum variant is serialized,
+//! parsed and compared. Later messages get spot checks at growing intervals, because a variant may fail only
+//! with some contents, for example once a list is no longer empty.
 
 use super::Sim;
 use crate::base::id::max_node_id;
@@ -40,7 +41,8 @@ impl SerializationCheck {
         SerializationCheck { messages: empty, next_check: 1, requests: empty, responses: empty, error: None }
     }
 
-    /// Returns whether to check this message. `sent` is the number of messages sent so far, including this one.
+    /// Returns whether to check this message.
+    /// `sent` is the number of messages sent so far, including this one.
     #[inline(always)]
     pub(super) fn is_due<M>(&mut self, message: &M, sent: u64) -> bool {
         self.messages.is_first(message) || sent >= self.next_check
@@ -53,7 +55,8 @@ impl SerializationCheck {
 }
 
 impl<'a, N: Node, W> Sim<'a, N, W> {
-    /// Makes the run stop if a request, response or message changes in a round trip through JSON. Checks the first of each variant.
+    /// Makes the run stop if a request, response or message changes in a round trip through JSON.
+    /// Checks the first of each variant.
     #[must_use]
     pub fn check_serialization(self) -> Sim<'a, N, W> {
         self.with_serialization_check(SerializationCheck::check_all())
@@ -61,7 +64,8 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
 
     crate::former_name!(on_the_wire => check_serialization(self: Self) -> Sim<'a, N, W>);
 
-    /// Like [`check_serialization`](Sim::check_serialization), for repeated runs: skips the variants that an earlier run has checked.
+    /// Like [`check_serialization`](Sim::check_serialization), for repeated runs: skips the variants that an
+    /// earlier run has checked.
     #[must_use]
     pub fn with_serialization_check(mut self, check: SerializationCheck) -> Sim<'a, N, W> {
         self.serialization_check = check;
@@ -82,7 +86,8 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
         }
     }
 
-    /// Like [`check_payload`](Sim::check_payload), for a message between nodes, which must also name only nodes of the cluster.
+    /// Like [`check_payload`](Sim::check_payload), for a message between nodes, which must also name only
+    /// nodes of the cluster.
     #[cold]
     #[inline(never)]
     pub(super) fn check_message(&mut self, message: &N::Message) {

@@ -1,7 +1,9 @@
-//! Requests of nodes to services such as lin-kv, and the responses. This module carries them; [`Services`] computes the responses.
+//! Requests of nodes to services such as lin-kv, and the responses.
+//! This module carries them; [`Services`] computes the responses.
 //!
-//! A request and a response each count as one message, and have the latency of a message between nodes. The network never loses or duplicates
-//! them. A response is dropped if its node is down or has restarted; a paused node receives the response when it resumes.
+//! A request and a response each count as one message, and have the latency of a message between nodes. The
+//! network never loses or duplicates them. A response is dropped if its node is down or has restarted; a
+//! paused node receives the response when it resumes.
 
 use super::deliverer::DeliveryItem;
 use super::deviations::InputSource;
@@ -65,8 +67,8 @@ impl ServiceQueue {
         stable_hash(&(requests, responses))
     }
 
-    /// Lets the service execute a request, and returns its response, if any. Random draws are keyed by node, service and time, so that other
-    /// requests do not change them.
+    /// Lets the service execute a request, and returns its response, if any.
+    /// Random draws are keyed by node, service and time, so that other requests do not change them.
     fn answer(
         &mut self,
         origin: RequestOrigin,
@@ -101,7 +103,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::ServiceRequest(slot).into());
     }
 
-    /// Delivers a request to its service. In the profile "maelstrom", puts it into the service's delivery queue instead.
+    /// Delivers a request to its service.
+    /// In the profile "maelstrom", puts it into the service's delivery queue instead.
     #[cold]
     #[inline(never)]
     pub(super) fn forward_service_request(&mut self, slot: u32) {
@@ -141,7 +144,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.inject_input_fault(node, InputSource::Answer);
         }
         let host = &self.hosts[node.index()];
-        // The incarnation changes at the crash, not at the restart. So this test covers nodes that are still down, too.
+        // The incarnation changes at the crash, not at the restart.
+        // So this test covers nodes that are still down, too.
         if host.incarnation != incarnation {
             return self.drop_service_response(slot);
         }

@@ -107,7 +107,8 @@ impl<N: Node> Setup<N> {
         }
     }
 
-    /// Renames the nodes: n0 becomes `nodes[0]`, and so on. This allows Maelstrom's default names, which begin at n1.
+    /// Renames the nodes: n0 becomes `nodes[0]`, and so on.
+    /// This allows Maelstrom's default names, which begin at n1.
     ///
     /// # Panics
     /// If the number of nodes differs from that of the run.
@@ -137,7 +138,8 @@ impl<N: Node> Setup<N> {
     }
 }
 
-/// Returns the size of the smallest cluster that has these nodes, and its other nodes. For n1 and n3, these are 4, and n0 and n2.
+/// Returns the size of the smallest cluster that has these nodes, and its other nodes.
+/// For n1 and n3, these are 4, and n0 and n2.
 #[cfg(all(unix, feature = "cli"))]
 pub fn size_and_absent(nodes: &[NodeId]) -> (u32, NodeSet) {
     let count = nodes.iter().map(|node| node.0 + 1).max().unwrap_or_default();

@@ -1,4 +1,5 @@
-//! Snapshots of a running cluster. A search whose runs all begin alike resumes them from a snapshot, instead of repeating the beginning.
+//! Snapshots of a running cluster.
+//! A search whose runs all begin alike resumes them from a snapshot, instead of repeating the beginning.
 
 use std::sync::Arc;
 
@@ -11,8 +12,8 @@ use crate::node::{EventOf, Node, Outbox};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns a copy of the cluster, which continues in the same way. Observers of this run do not see the copy. Returns `None` if the nodes,
-    /// the clients or the event collector cannot be copied.
+    /// Returns a copy of the cluster, which continues in the same way. Observers of this run do not see the
+    /// copy. Returns `None` if the nodes, the clients or the event collector cannot be copied.
     pub fn snapshot(&self) -> Option<Sim<'static, N, W>> {
         let Sim { now, bounds, livelock, adjusts_deliveries, timeout, .. } = *self;
         let Sim { timer_generation, counters, has_started, .. } = *self;
@@ -73,7 +74,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         outcome
     }
 
-    /// Changes the seed of all random decisions from the time in `reseed` on. Call it before any event of that time is processed.
+    /// Changes the seed of all random decisions from the time in `reseed` on.
+    /// Call it before any event of that time is processed.
     pub fn reseed(&mut self, reseed: Reseed) {
         self.env.keys.reseed(reseed, "node");
         self.network.reseed(reseed);

@@ -399,7 +399,8 @@ impl StepFinder {
     /// Returns the repetition to which the work of a node in an instant belongs.
     ///
     /// The timers of programs have no events. So work without an input goes on with what the node has just
-    /// done, or else with a recent restart or action, or else with an open request. Otherwise it begins a task.
+    /// done, or else with a recent restart or action, or else with an open request. Otherwise it begins a
+    /// task.
     fn find_cause(&mut self, at: Time, node: NodeId) -> Cause {
         let work = self.nodes.entry(node).or_default();
         if let Some(cause) = work.causes.find(at) {

@@ -1,7 +1,9 @@
-//! Detection of timer storms: timers that set timers with so short a delay that the run could never reach its end.
+//! Detection of timer storms: timers that set timers with so short a delay that the run could never reach its
+//! end.
 //!
-//! Time advances in such a run, so it is no livelock. But the messages that the timers send would exhaust the memory before `max_events`
-//! stops the run. A burst of short timers is no storm, and neither is a pace at which the run can finish.
+//! Time advances in such a run, so it is no livelock. But the messages that the timers send would exhaust the
+//! memory before `max_events` stops the run. A burst of short timers is no storm, and neither is a pace at
+//! which the run can finish.
 
 use std::fmt;
 
@@ -15,18 +17,23 @@ use crate::workload::EventCollector;
 /// Timers with a shorter delay than this are counted.
 pub(super) const SHORT_DELAY: Span = Span::from_nanos(100_000);
 
-/// Number of short timers and messages over which the pace is measured, as a multiple of the livelock threshold.
+/// Number of short timers and messages over which the pace is measured, as a multiple of the livelock
+/// threshold.
 const WINDOW_FACTOR: u64 = 2;
-/// Minimum number of short timers in a storm, per node. In a large cluster, a few timers of each node would fill a window.
+/// Minimum number of short timers in a storm, per node.
+/// In a large cluster, a few timers of each node would fill a window.
 const MIN_TIMERS_PER_NODE: u64 = 100;
 
-/// How far the measured pace is projected. Retries at a moderate pace may end with a fault, long before the run does.
+/// How far the measured pace is projected.
+/// Retries at a moderate pace may end with a fault, long before the run does.
 const HORIZON: Span = Span::from_secs(10);
 
-/// Number of timers that any run may have, even if its `max_events` is lower: such a run soon stops by itself.
+/// Number of timers that any run may have, even if its `max_events` is lower: such a run soon stops by
+/// itself.
 const MIN_TIMER_LIMIT: u64 = 100_000_000;
 
-/// Returns whether a run with this many timers is hopeless. The factor of 2 allows for nodes that are down, and for a changing pace.
+/// Returns whether a run with this many timers is hopeless.
+/// The factor of 2 allows for nodes that are down, and for a changing pace.
 pub(crate) fn has_too_many_timers(timers: u128, max_events: u64) -> bool {
     timers > 2 * u128::from(max_events.max(MIN_TIMER_LIMIT))
 }
@@ -72,7 +79,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.livelock.timers.storm
     }
 
-    /// Counts a short timer that the handler of a timer has set. Stops the run like a livelock if there is a storm.
+    /// Counts a short timer that the handler of a timer has set.
+    /// Stops the run like a livelock if there is a storm.
     #[cold]
     #[inline(never)]
     pub(super) fn count_short_timer(&mut self, node: NodeId, delay: Span) {

@@ -1,4 +1,5 @@
-//! Timers of nodes. Timers run on the node's own clock, and are ignored if the node has set them again, cancelled them, or crashed since.
+//! Timers of nodes. Timers run on the node's own clock, and are ignored if the node has set them again,
+//! cancelled them, or crashed since.
 
 use super::deviations::InputSource;
 use super::host::{NodeState, QueuedInput};
@@ -25,8 +26,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::Alarm(slot).into());
     }
 
-    /// Runs the handler of a due timer, or queues the timer if the node is blocked. Ignores the timer if it has been set again or cancelled
-    /// since the call of `set_timer` that `generation` identifies.
+    /// Runs the handler of a due timer, or queues the timer if the node is blocked. Ignores the timer if it
+    /// has been set again or cancelled since the call of `set_timer` that `generation` identifies.
     pub(super) fn fire_timer(&mut self, id: NodeId, timer: N::Timer, generation: u64) {
         if self.fault_injector.is_some()
             && self.hosts[id.index()].cold_state_mut().timers.is_pending(timer, generation)

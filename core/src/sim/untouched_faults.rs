@@ -1,4 +1,5 @@
-//! Records which faults touch nothing: a pause of an idle node, or a slow disk that nobody syncs. It never changes a run.
+//! Records which faults touch nothing: a pause of an idle node, or a slow disk that nobody syncs.
+//! It never changes a run.
 //!
 //! A fault is watched only until it touches something, so the check is usually that of an empty list.
 
@@ -17,7 +18,8 @@ pub(super) enum Contact {
     Stall,
 }
 
-/// The indices of the faults that have begun, and have touched nothing so far. The network watches the faults that change links.
+/// The indices of the faults that have begun, and have touched nothing so far.
+/// The network watches the faults that change links.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UntouchedFaults {
     active: Vec<usize>,
@@ -44,7 +46,8 @@ impl UntouchedFaults {
 }
 
 impl FaultSchedule {
-    /// Notes that the active faults of this node have touched something, if they are of a kind that affects `contact`.
+    /// Notes that the active faults of this node have touched something, if they are of a kind that affects
+    /// `contact`.
     pub(super) fn note_contact(&mut self, node: NodeId, contact: Contact) {
         self.untouched.touch(|index| match (contact, &self.all[index].fault) {
             (Contact::Delay, _) => self.all[index].hosts().is_some_and(|nodes| nodes.contains(node)),
@@ -58,7 +61,8 @@ impl FaultSchedule {
     }
 }
 
-/// Returns the indices of the faults that have touched nothing, ascending, for [`Summary::untouched`](crate::run::Summary::untouched).
+/// Returns the indices of the faults that have touched nothing, ascending, for
+/// [`Summary::untouched`](crate::run::Summary::untouched).
 pub(super) fn untouched_faults(schedule: &FaultSchedule, network: &Network) -> Vec<usize> {
     let UntouchedFaults { active, ended } = &schedule.untouched;
     let mut indices = super::network::unused_link_faults(network, &schedule.all);

@@ -4,14 +4,17 @@ use crate::base::rng::Key;
 
 /// Which client sends a request if the scheduled client still waits for a response.
 ///
-/// If no client is idle, the profile decides: in "maelstrom" the load waits, and in the ideal profile a fresh client sends the request. In the
-/// final phase, the ideal profile always replaces a busy client by a fresh one.
+/// If no client is idle, the profile decides: in "maelstrom" the load waits, and in the ideal profile a fresh
+/// client sends the request. In the final phase, the ideal profile always replaces a busy client by a fresh
+/// one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum WhenBusy {
-    /// A fresh client, in every profile. It sends the request to the scheduled node, so busy clients do not change which node gets a request.
+    /// A fresh client, in every profile.
+    /// It sends the request to the scheduled node, so busy clients do not change which node gets a request.
     #[default]
     StandIn,
-    /// The next idle client by number, wrapping around. Each client sends to its own node, as in Maelstrom 0.2.5.
+    /// The next idle client by number, wrapping around.
+    /// Each client sends to its own node, as in Maelstrom 0.2.5.
     NextFree,
     /// A random idle client. Each client sends to its own node, as in the Maelstrom of 2021.
     AnyFree,
@@ -20,7 +23,8 @@ pub enum WhenBusy {
 }
 
 impl WhenBusy {
-    /// Picks an idle client to replace the busy client `scheduled`. Returns `None` if none is idle, or if this policy never picks one.
+    /// Picks an idle client to replace the busy client `scheduled`.
+    /// Returns `None` if none is idle, or if this policy never picks one.
     pub(super) fn pick_idle_worker(
         self,
         client_count: u32,

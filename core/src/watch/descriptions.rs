@@ -50,7 +50,8 @@ pub fn payload_type(payload: &dyn Payload) -> String {
 /// The fields of a JSON object in their order, with unparsed values.
 pub(super) type Fields<'a> = IndexMap<String, &'a RawValue>;
 
-/// Splits a JSON object into its `type` ("" if missing) and its other non-null fields, as (key, compact value).
+/// Splits a JSON object into its `type` ("" if missing) and its other non-null fields, as (key, compact
+/// value).
 fn tag_and_fields(body: &str) -> (String, Vec<(String, String)>) {
     let fields: Fields<'_> = serde_json::from_str(body).unwrap_or_default();
     let tag = fields.get("type").map_or("", |tag| tag.get().trim_matches('"')).to_owned();

@@ -1,9 +1,10 @@
 //! Tracks which disks hold given values, to detect when a wipe destroys the last durable copy.
 //!
-//! The increments of a counter cannot be told apart, so for counters it tracks how much of each node's total the other nodes know.
+//! The increments of a counter cannot be told apart, so for counters it tracks how much of each node's total
+//! the other nodes know.
 //!
-//! This module knows no protocol. It uses the events in which nodes report their values. Without such events, it assumes that a node holds
-//! every value that it received in a message or request.
+//! This module knows no protocol. It uses the events in which nodes report their values.
+//! Without such events, it assumes that a node holds every value that it received in a message or request.
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -20,7 +21,8 @@ pub struct DurableCopies<'a> {
     values: Vec<ValueCopies<'a>>,
     /// For each counter slot, the extent that each node knows.
     ///
-    /// A slot holds the increments that one node accepted. Its extent is the sum of their absolute values, so it only grows.
+    /// A slot holds the increments that one node accepted.
+    /// Its extent is the sum of their absolute values, so it only grows.
     slots: IndexMap<Slot, IndexMap<NodeId, u64>>,
     /// Whether a wipe destroyed the last copy of some increment.
     has_lost_increment: bool,
@@ -29,7 +31,8 @@ pub struct DurableCopies<'a> {
 #[doc(hidden)]
 pub use DurableCopies as Disks;
 
-/// The nodes that hold a value, according to their own events and according to the messages that they received.
+/// The nodes that hold a value, according to their own events and according to the messages that they
+/// received.
 #[derive(Debug)]
 struct ValueCopies<'a> {
     value: &'a Value,
@@ -65,7 +68,8 @@ impl<'a> DurableCopies<'a> {
         }
     }
 
-    /// Returns whether every tracked value lost its last durable copy at some time. For a counter, returns whether any increment did.
+    /// Returns whether every tracked value lost its last durable copy at some time.
+    /// For a counter, returns whether any increment did.
     pub fn has_lost_all_copies(&self) -> bool {
         // Received messages count only if no node has reported the value.
         let is_lost = |ValueCopies { reported, received, .. }: &ValueCopies<'_>| {
@@ -98,7 +102,8 @@ impl<'a> DurableCopies<'a> {
         }
     }
 
-    /// For each tracked value in `payload`, adds `node` to the set that `select_holders` selects (`reported` or `received`).
+    /// For each tracked value in `payload`, adds `node` to the set that `select_holders` selects (`reported`
+    /// or `received`).
     fn add_holder(
         &mut self,
         node: NodeId,

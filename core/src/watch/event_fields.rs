@@ -1,4 +1,5 @@
-//! The fields of each kind of event, as traces, transcripts and exports name them (docs/reference/formats.md).
+//! The fields of each kind of event, as traces, transcripts and exports name them
+//! (docs/reference/formats.md).
 //!
 //! This module knows no output format.
 

@@ -19,7 +19,8 @@ mod perfetto;
 pub enum Format {
     /// A table with a row for each event (RFC 4180).
     Csv,
-    /// A sequence diagram, which many sites draw in Markdown: <https://mermaid.js.org/syntax/sequenceDiagram.html>
+    /// A sequence diagram, which many sites draw in
+    /// Markdown: <https://mermaid.js.org/syntax/sequenceDiagram.html>
     Mermaid,
     /// The trace events that Perfetto and Chrome read: ui.perfetto.dev, chrome://tracing.
     Perfetto,
@@ -30,7 +31,8 @@ pub enum Format {
 pub struct Part {
     /// The time range of the exported events, and optionally the node that they must involve.
     pub window: Window,
-    /// If set, keeps only the messages, requests and node events that mention this value, and drops all responses, timers and annotations.
+    /// If set, keeps only the messages, requests and node events that mention this value, and drops all
+    /// responses, timers and annotations.
     pub value: Option<Value>,
 }
 

@@ -1,6 +1,8 @@
-//! The log of a run as users follow it: what nodes log, send and receive, line by line. This module knows no file and no terminal.
+//! The log of a run as users follow it: what nodes log, send and receive, line by line.
+//! This module knows no file and no terminal.
 //!
-//! For Rust nodes an observer derives the lines from events. Programs pass their own bytes, at once, so a program that hangs is heard, too.
+//! For Rust nodes an observer derives the lines from events.
+//! Programs pass their own bytes, at once, so a program that hangs is heard, too.
 
 use std::fmt;
 

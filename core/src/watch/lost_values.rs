@@ -1,7 +1,9 @@
-//! Explains lost values: which client sent a value, which nodes it reached, and which messages with it were dropped, and why.
+//! Explains lost values: which client sent a value, which nodes it reached, and which messages with it were
+//! dropped, and why.
 //!
-//! This module knows no protocol: a message carries a value if it [mentions](crate::node::wire::Payload::mentions) the value. Receiving a value
-//! does not prove that the node kept it. Only events that the node emits and responses to reads prove that.
+//! This module knows no protocol: a message carries a value if it
+//! [mentions](crate::node::wire::Payload::mentions) the value. Receiving a value does not prove that the node
+//! kept it. Only events that the node emits and responses to reads prove that.
 
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
@@ -46,7 +48,8 @@ struct ValueHistory<'a> {
     operations: Vec<usize>,
     /// What happened to the value at each node, indexed by node.
     nodes: Vec<ValueAtNode>,
-    /// Whether messages may have carried the value undetected, for example in an encoding that cannot be decoded.
+    /// Whether messages may have carried the value undetected, for example in an encoding that cannot be
+    /// decoded.
     may_be_hidden: bool,
 }
 
@@ -150,7 +153,8 @@ impl ValueHistory<'_> {
         self.members.iter().filter(move |node| lacks(self.state(*node)))
     }
 
-    /// For each node that never received the value, returns the last dropped message that carried it. Sorted by time.
+    /// For each node that never received the value, returns the last dropped message that carried it.
+    /// Sorted by time.
     fn last_drops(&self) -> Vec<DroppedMessage> {
         let mut drops: Vec<_> =
             self.unreached_nodes().filter_map(|node| self.state(node).last_drop).collect();
@@ -201,7 +205,8 @@ impl ValueHistory<'_> {
 }
 
 impl ValueAtNode {
-    /// Explains why a node lacks a value that reached it, in words that follow the node's name, such as "had it, lost its disk at ...".
+    /// Explains why a node lacks a value that reached it, in words that follow the node's name, such as "had
+    /// it, lost its disk at ...".
     fn explain_loss(&self) -> String {
         let verb = if self.evidence == Some(Evidence::Shown) { "had it" } else { "received it" };
         match (self.last_crash, self.evidence, self.reached_at) {

@@ -1,7 +1,7 @@
 //! Observers of a run: trace files, transcripts, diagrams, recordings for pictures.
 //!
-//! Each observer implements [`Observer`](crate::sim::Observer) and receives untyped records. So it knows no protocol, works for simulated
-//! and for real nodes, and is compiled only once.
+//! Each observer implements [`Observer`](crate::sim::Observer) and receives untyped records.
+//! So it knows no protocol, works for simulated and for real nodes, and is compiled only once.
 
 pub mod descriptions;
 pub mod durable_copies;

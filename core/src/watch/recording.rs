@@ -1,7 +1,9 @@
-//! A recording of a run for pictures: messages, the values that each node learned and when, client operations, crashes and pauses of nodes.
+//! A recording of a run for pictures: messages, the values that each node learned and when, client
+//! operations, crashes and pauses of nodes.
 //!
-//! This module knows no protocol. It uses the events in which nodes report their values. Without such events, as with real processes, it
-//! assumes that a node has each value that it received or returned in a read, until a later read lacks the value.
+//! This module knows no protocol. It uses the events in which nodes report their values. Without such events,
+//! as with real processes, it assumes that a node has each value that it received or returned in a read,
+//! until a later read lacks the value.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -52,13 +54,15 @@ pub struct Recording {
     pub too_long: BTreeSet<u32>,
     /// Each arrival or loss of a value at a node, including duplicate arrivals.
     pub news: Vec<ValueUpdate>,
-    /// Dropped messages with a value that the receiver lacked at that time: the index of the message and the index of the value.
+    /// Dropped messages with a value that the receiver lacked at that time: the index of the message and the
+    /// index of the value.
     pub missed: Vec<(u32, u32)>,
     /// Starts, crashes and pauses of nodes.
     pub lives: Vec<(Time, NodeId, Lifecycle)>,
     /// What the crashes of programs have lost, by the index in `lives`.
     pub lost_files: BTreeMap<usize, String>,
-    /// The timers that fired, as (time, node, index into `timers`). A recording for a page keeps only the first 100,000.
+    /// The timers that fired, as (time, node, index into `timers`).
+    /// A recording for a page keeps only the first 100,000.
     pub firings: Vec<(Time, NodeId, u16)>,
     /// Membership events: changes in a node's view of which peers are alive.
     pub beliefs: Vec<(Time, NodeId, membership::Event)>,
@@ -86,7 +90,8 @@ pub struct Recording {
     pub ended: Time,
     /// The value that each label in `values` stands for. Empty if nodes emit events about their values.
     pub given: Vec<Value>,
-    /// When a read first returned a value after a start of the node, as (time, node, value index). Empty if nodes emit events about values.
+    /// When a read first returned a value after a start of the node, as (time, node, value index).
+    /// Empty if nodes emit events about values.
     pub shown: Vec<(Time, NodeId, u32)>,
     /// The last successful read of each node. Empty if nodes emit events about their values.
     pub last_reads: BTreeMap<NodeId, LastRead>,
@@ -103,7 +108,8 @@ pub struct Recording {
 }
 
 impl Recording {
-    /// Returns why the message with this index could not be sent: it was too long, or the send queue was full. `None` if it was sent.
+    /// Returns why the message with this index could not be sent: it was too long, or the send queue was
+    /// full. `None` if it was sent.
     pub fn send_failure(&self, index: u32) -> Option<SendFailure> {
         let failure =
             if self.too_long.contains(&index) { SendFailure::TooLong } else { SendFailure::QueueFull };
@@ -211,7 +217,8 @@ pub use Lifecycle as Life;
 /// A client operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
-    /// The number of the operation in traces and evidence. The requests of an operation with several steps share it.
+    /// The number of the operation in traces and evidence.
+    /// The requests of an operation with several steps share it.
     pub index: usize,
     /// When the client sent the request.
     pub asked: Time,

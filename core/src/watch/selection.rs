@@ -1,9 +1,11 @@
-//! The events that explain a failure, as the rows of a sequence diagram. The terminal and the page both draw this one selection.
+//! The events that explain a failure, as the rows of a sequence diagram.
+//! The terminal and the page both draw this one selection.
 //!
-//! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or carry a value of the
-//! evidence; `contrast` finds those that a passing run lacks. `rules` proposes rows, `choice` takes those that fit, and `rows` puts them
-//! into words. Rows keep the order of the run, so a cause always stands above its effects. If clients are programs, a
-//! reader of packets adds the calls that the cited requests cause, as `call_rows`. No module here knows a protocol.
+//! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or
+//! carry a value of the evidence; `contrast` finds those that a passing run lacks. `rules` proposes rows,
+//! `choice` takes those that fit, and `rows` puts them into words. Rows keep the order of the run, so a cause
+//! always stands above its effects. If clients are programs, a reader of packets adds the calls that the
+//! cited requests cause, as `call_rows`. No module here knows a protocol.
 
 use std::fmt;
 
@@ -90,7 +92,8 @@ impl Focus {
         Focus { sentence: text.to_owned(), ..self }
     }
 
-    /// Adds the [kind](Problem::kind) of the first problem. A panic, an exit or a failed check is no event of the run, so only this gives it a row.
+    /// Adds the [kind](Problem::kind) of the first problem.
+    /// A panic, an exit or a failed check is no event of the run, so only this gives it a row.
     pub fn with_kind(mut self, kind: &str) -> Focus {
         self.is_check = ProblemKind::from_kind(kind) == Some(ProblemKind::Check);
         self.compares_replicas = self.is_check || ProblemKind::from_kind(kind) == Some(ProblemKind::Disagree);
@@ -134,7 +137,8 @@ impl Focus {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Selection {
-    /// The nodes that have a lane, in order. Each node of a row is among them. Clients and checks have ids that no node has.
+    /// The nodes that have a lane, in order. Each node of a row is among them.
+    /// Clients and checks have ids that no node has.
     pub lanes: Vec<NodeId>,
     /// The name of each lane.
     pub names: Vec<String>,
@@ -247,7 +251,8 @@ impl Timeline {
         self.with_selector(focus, max_rows, |select, max_rows| select(max_rows))
     }
 
-    /// Analyses the run once. `draw` gets a function that selects a number of rows, and `height` with the further room that calls need.
+    /// Analyses the run once. `draw` gets a function that selects a number of rows, and `height` with the
+    /// further room that calls need.
     pub(super) fn with_selector<T>(
         &self,
         focus: &Focus,

@@ -1,4 +1,5 @@
-//! The sequence diagram of a failure for the terminal: a lane for each node, time from top to bottom, and a text beside each row.
+//! The sequence diagram of a failure for the terminal: a lane for each node, time from top to bottom, and a
+//! text beside each row.
 //!
 //! This module only draws. `selection` decides what the rows are.
 
@@ -25,7 +26,8 @@ pub struct SequenceDiagram<'a> {
 pub use SequenceDiagram as Lanes;
 
 impl<'a> SequenceDiagram<'a> {
-    /// Creates a diagram about the events that involve these values. With no values, it is about the end of the run.
+    /// Creates a diagram about the events that involve these values.
+    /// With no values, it is about the end of the run.
     pub fn new(values: &'a [Value]) -> SequenceDiagram<'a> {
         SequenceDiagram {
             values,

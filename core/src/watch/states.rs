@@ -1,4 +1,5 @@
-//! The states that nodes [offer](crate::node::Node::inspect_state): what each handler has changed, and how two nodes differ in the end.
+//! The states that nodes [offer](crate::node::Node::inspect_state): what each handler has changed, and how
+//! two nodes differ in the end.
 //!
 //! This module knows only their JSON.
 

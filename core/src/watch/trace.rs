@@ -1,7 +1,7 @@
 //! The trace of a run as JSON lines: a header that identifies the run, then one object for each event.
 //!
-//! Events appear in the order in which the digest hashes them. docs/reference/formats.md describes the format, and
-//! [`trace_reader`](super::trace_reader) reads it. This module knows no protocol.
+//! Events appear in the order in which the digest hashes them. docs/reference/formats.md describes the
+//! format, and [`trace_reader`](super::trace_reader) reads it. This module knows no protocol.
 
 use std::io::{self, Write};
 
@@ -67,7 +67,8 @@ pub struct Header<'a> {
     /// The seed of the topology's random links, if the scenario sets one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topology_seed: Option<u64>,
-    /// The simulated sizes of values. They are not written in the header, but give each message's field `value_bytes`.
+    /// The simulated sizes of values.
+    /// They are not written in the header, but give each message's field `value_bytes`.
     #[serde(skip)]
     pub value_sizes: Option<ValueSizes>,
     /// The name of the protocol.
@@ -198,7 +199,8 @@ impl<W: Write> Tracer<W> {
         serde_json::to_writer(&mut self.line, value).expect("the fields of events can be written as JSON");
     }
 
-    /// Appends the `body` field. Its JSON is cached, because the same payload is usually written several times.
+    /// Appends the `body` field.
+    /// Its JSON is cached, because the same payload is usually written several times.
     fn push_cached_body(&mut self, kind: CacheKind, payload: &dyn Payload) {
         self.push_str(", \"body\": ");
         self.payload_caches[kind as usize].write(payload, &mut self.line);
@@ -301,14 +303,16 @@ impl<W: Write> Tracer<W> {
     }
 }
 
-/// An index into `Tracer::payload_caches`. Caching pays because a message often goes to several peers, and many nodes emit equal events.
+/// An index into `Tracer::payload_caches`.
+/// Caching pays because a message often goes to several peers, and many nodes emit equal events.
 #[derive(Clone, Copy, Debug)]
 enum CacheKind {
     Message,
     Event,
 }
 
-/// A direct-mapped cache of (payload hash, JSON). Empty JSON marks a free slot. A lookup is faster than serializing again.
+/// A direct-mapped cache of (payload hash, JSON). Empty JSON marks a free slot.
+/// A lookup is faster than serializing again.
 #[derive(Debug, Default)]
 struct PayloadCache(Vec<(u64, Vec<u8>)>);
 
@@ -318,7 +322,8 @@ impl PayloadCache {
     /// Maximum length of a cached payload in bytes. Longer payloads rarely repeat.
     const MAX_BYTES: usize = 256;
 
-    /// Appends the payload's JSON to `text`, from the cache if possible. Payloads with equal hashes count as equal, as in the digest.
+    /// Appends the payload's JSON to `text`, from the cache if possible.
+    /// Payloads with equal hashes count as equal, as in the digest.
     fn write(&mut self, payload: &dyn Payload, text: &mut Vec<u8>) {
         self.0.resize_with(PayloadCache::SLOTS, Default::default);
         let hash = payload.hashed();
@@ -338,7 +343,8 @@ impl PayloadCache {
 
 impl<W: Write> Observer for Tracer<W> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        // Fast paths for the most frequent events: they bypass the generic `push_rare_event`, and cache their bodies.
+        // Fast paths for the most frequent events: they bypass the generic `push_rare_event`, and cache their
+        // bodies.
         match event {
             TraceEvent::Deliver(envelope, message) => {
                 self.begin_message_line(now, "deliver", envelope);

@@ -1,7 +1,7 @@
 //! Reads a saved trace and passes its events to an observer, as the simulator did when the run was made.
 //!
-//! Every observer therefore works on a trace, too, without running the nodes. The older format 1 is also accepted; its keys have other
-//! names, and it does not record which faults happened.
+//! Every observer therefore works on a trace, too, without running the nodes. The older format 1 is also
+//! accepted; its keys have other names, and it does not record which faults happened.
 
 use std::io::{self, BufRead};
 
@@ -117,7 +117,8 @@ pub struct TraceReader {
     pub result: Option<String>,
     /// The number of the line in which the trace breaks off. `None` if the last line is complete.
     pub cut_off: Option<u64>,
-    /// Number of faults that were skipped, because a trace of format 1 records only that a fault began, and not which.
+    /// Number of faults that were skipped, because a trace of format 1 records only that a fault began, and
+    /// not which.
     pub unnamed_faults: u64,
 }
 
@@ -125,7 +126,8 @@ pub struct TraceReader {
 pub use TraceReader as Kept;
 
 impl TraceReader {
-    /// Describes what the trace lacks (unrecorded faults, a truncated end), one line each. Returns `None` if it is complete.
+    /// Describes what the trace lacks (unrecorded faults, a truncated end), one line each.
+    /// Returns `None` if it is complete.
     pub fn missing(&self) -> Option<String> {
         let mut missing = Vec::new();
         if self.unnamed_faults > 0 {

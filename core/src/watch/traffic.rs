@@ -1,4 +1,5 @@
-//! Measures messages in bytes: the length of the JSON line that a real node would print, plus the simulated sizes of the values in it.
+//! Measures messages in bytes: the length of the JSON line that a real node would print, plus the simulated
+//! sizes of the values in it.
 //!
 //! This is an observer, so a run that does not measure bytes pays nothing.
 
@@ -39,7 +40,8 @@ struct NodeBytes {
 /// The traffic of a run in bytes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ByteTotals {
-    /// Bytes that all nodes sent, lost messages included. Messages that were too long, or waited too long for bandwidth, were not sent.
+    /// Bytes that all nodes sent, lost messages included.
+    /// Messages that were too long, or waited too long for bandwidth, were not sent.
     pub sent: u64,
     /// Bytes that the busiest node sent and received.
     pub busiest: u64,

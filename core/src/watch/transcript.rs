@@ -1,7 +1,7 @@
 //! A readable transcript of a run: one line for each event, optionally only for a time window or a node.
 //!
-//! Lines have the same order and the same event names as the [`trace`](crate::watch::trace), except that a kill is not called a crash.
-//! This module knows no protocol.
+//! Lines have the same order and the same event names as the [`trace`](crate::watch::trace), except that a
+//! kill is not called a crash. This module knows no protocol.
 
 use std::io::{self, Write};
 
@@ -54,7 +54,8 @@ pub struct Transcript<W: Write> {
     error: Option<io::Error>,
     lines_written: u64,
     events_seen: u64,
-    /// Whether the fault that has begun last is a kill. Nodes go down directly after the start of their fault.
+    /// Whether the fault that has begun last is a kill.
+    /// Nodes go down directly after the start of their fault.
     is_in_kill: bool,
     pub(crate) packets: Option<Box<dyn PacketReader>>,
     pub(crate) states: LastStates,
@@ -82,7 +83,8 @@ impl<W: Write> Transcript<W> {
         Transcript { names: names.iter().map(|name| printable(name)).collect(), ..self }
     }
 
-    /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run. Annotations do not count.
+    /// Flushes the output. Returns the number of events in the window, and the number of events in the whole
+    /// run. Annotations do not count.
     ///
     /// # Errors
     /// The first write error.

@@ -1,7 +1,7 @@
 //! Broadcast: clients send values to any node, and every node must get them (Maelstrom's broadcast workload).
 //!
-//! The workload knows no protocol. The judge reports the figures of Jepsen's set-full checker and the strict verdict of
-//! `set_full`.
+//! The workload knows no protocol.
+//! The judge reports the figures of Jepsen's set-full checker and the strict verdict of `set_full`.
 
 use crate::base::id::Members;
 use crate::base::rng::Key;
@@ -59,7 +59,8 @@ impl Workload for Broadcast {
         }
     }
 
-    /// Overridden for speed: the default compares type names, and `explore` calls this for every operation of every run.
+    /// Overridden for speed: the default compares type names, and `explore` calls this for every operation of
+    /// every run.
     fn answers(request: &Request, response: &Response) -> bool {
         match request {
             Request::Broadcast { .. } => matches!(response, Response::BroadcastOk),

@@ -1,7 +1,7 @@
 //! How a judge names the operations that prove a problem, at the place where it finds the problem.
 //!
-//! A citation refers to an operation by its invocation, which every judge has at hand. It becomes [`Evidence`](super::Evidence) after
-//! the judge has returned.
+//! A citation refers to an operation by its invocation, which every judge has at hand.
+//! It becomes [`Evidence`](super::Evidence) after the judge has returned.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -14,12 +14,14 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
 
-/// Maximum number of problems of one kind that get evidence in a run. It bounds the work for a run in which every response is wrong.
+/// Maximum number of problems of one kind that get evidence in a run.
+/// It bounds the work for a run in which every response is wrong.
 pub(crate) const MAX_CITATIONS_PER_KIND: usize = 100;
 
 /// The operations that prove a problem. Pass it to [`RunContext::cite`](super::RunContext::cite).
 ///
-/// An operation is named by [`Entry::invoked`](super::Entry::invoked). The problem counts as certain when the last of them has ended.
+/// An operation is named by [`Entry::invoked`](super::Entry::invoked).
+/// The problem counts as certain when the last of them has ended.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 #[non_exhaustive]
@@ -83,7 +85,8 @@ impl Citation {
         self.with_role(operation, Role::Comparison)
     }
 
-    /// Says what matters about the outcome of the operation that was added last, such as "lacks 158". By default the response is shown.
+    /// Says what matters about the outcome of the operation that was added last, such as "lacks 158".
+    /// By default the response is shown.
     pub fn noting(mut self, outcome: impl Into<String>) -> Citation {
         if let Some(last) = self.references.last_mut() {
             last.outcome_text = Some(outcome.into());
@@ -145,7 +148,8 @@ impl CitationLog {
     }
 }
 
-/// The faults of a run together with a log for citations. Programs may name all fields of a `RunContext`, so the log cannot be one.
+/// The faults of a run together with a log for citations.
+/// Programs may name all fields of a `RunContext`, so the log cannot be one.
 #[derive(Debug)]
 pub(crate) struct WithCitations<'a> {
     pub(crate) faults: &'a dyn FaultLog,

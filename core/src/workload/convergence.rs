@@ -1,7 +1,8 @@
 //! Clients update replicas, and in the end all replicas must have the same state. This is the test of a CRDT.
 //!
-//! You give the type of the updates and that of the state: `type Workload = Convergence<Edit, String>`. The judge does not know what
-//! an update means, so it checks that the final states are equal, and not that they are right. `docs/guides/crdts.md` has a complete example.
+//! You give the type of the updates and that of the state: `type Workload = Convergence<Edit, String>`. The
+//! judge does not know what an update means, so it checks that the final states are equal, and not that they
+//! are right. `docs/guides/crdts.md` has a complete example.
 
 use super::load::Load;
 use super::problem_kind::ProblemKind;
@@ -21,7 +22,8 @@ use difference::Difference;
 
 pub use rumormill_node::workload::convergence::{Convergence, Request, Response, Update};
 
-/// Number of reads during the load of a long run. The history keeps the state of each, so a fixed share would take quadratic memory.
+/// Number of reads during the load of a long run.
+/// The history keeps the state of each, so a fixed share would take quadratic memory.
 const READS_PER_RUN: u64 = 16;
 /// At most one in this many requests of the load is a read.
 const MIN_REQUESTS_PER_READ: u64 = 5;
@@ -44,7 +46,8 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<U>>> {
         let requests_per_read =
             (load.expected_operation_count() as u64 / READS_PER_RUN).max(MIN_REQUESTS_PER_READ);
-        // The first request reads the initial state, so that the judge can tell whether updates change anything.
+        // The first request reads the initial state, so that the judge can tell whether updates change
+        // anything.
         let mut is_first = true;
         load.draw(members, clients, key, |rng| {
             if std::mem::take(&mut is_first) || rng.below(requests_per_read) == 0 {

@@ -1,6 +1,8 @@
-//! Counters: clients add numbers at any node, and every node must learn the sum (Maelstrom's g-counter and pn-counter).
+//! Counters: clients add numbers at any node, and every node must learn the sum (Maelstrom's g-counter and
+//! pn-counter).
 //!
-//! The workload knows no protocol. The judge checks whether the reads are possible; `counter/figures.rs` describes the rules.
+//! The workload knows no protocol.
+//! The judge checks whether the reads are possible; `counter/figures.rs` describes the rules.
 
 use crate::base::id::Members;
 use crate::base::rng::Key;
@@ -37,8 +39,8 @@ impl<D: Deltas> Workload for Counter<D> {
     type Figures = Figures;
 
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-        // Like Maelstrom, draw a read or a delta from -5 to 4, and start over if the counter forbids the delta. A g-counter forbids half
-        // of the deltas, so only one third of its requests are adds.
+        // Like Maelstrom, draw a read or a delta from -5 to 4, and start over if the counter forbids the
+        // delta. A g-counter forbids half of the deltas, so only one third of its requests are adds.
         load.draw(members, clients, key, |stream| {
             loop {
                 if stream.below(2) != 0 {

@@ -1,4 +1,5 @@
-//! Recognizes zero values such as 0 and "", which nodes may return instead of null for a key that was never written.
+//! Recognizes zero values such as 0 and "", which nodes may return instead of null for a key that was never
+//! written.
 
 use crate::base::value::Value;
 

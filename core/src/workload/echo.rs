@@ -1,11 +1,12 @@
 //! Echo: clients send a value and expect the same value back (Maelstrom's echo workload).
 //!
-//! The workload knows no protocol. The judge compares each response with its own request. There is no final read, because a cluster
-//! keeps no state for an echo.
+//! The workload knows no protocol. The judge compares each response with its own request.
+//! There is no final read, because a cluster keeps no state for an echo.
 //!
-//! Maelstrom expects an echo for every request that ended in ok or fail (maelstrom/src/maelstrom/workload/echo.clj, with `pair-index` of
-//! knossos/src/knossos/history.clj). So Maelstrom counts a rejected request as a wrong echo; the strict verdict does not. Both ignore
-//! requests without a response.
+//! Maelstrom expects an echo for every request that ended in ok or fail
+//! (maelstrom/src/maelstrom/workload/echo.clj, with `pair-index` of knossos/src/knossos/history.clj). So
+//! Maelstrom counts a rejected request as a wrong echo; the strict verdict does not. Both ignore requests
+//! without a response.
 
 use serde::Serialize;
 
@@ -24,7 +25,8 @@ use crate::workload::{
 
 pub use rumormill_node::workload::echo::{Echo, Event, Request, Response};
 
-/// Figures of an echo run. `valid` and `errors` are the figures that Maelstrom reports; `strict` holds additional counts.
+/// Figures of an echo run.
+/// `valid` and `errors` are the figures that Maelstrom reports; `strict` holds additional counts.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
@@ -147,8 +149,8 @@ mod tests {
         Value::parse(text).unwrap()
     }
 
-    /// Parses a history with one operation per line: "10ms n0 7 ok 12ms 7". "info 5.01s", "fail 12ms" or "open 10ms" can replace
-    /// "ok 12ms 7".
+    /// Parses a history with one operation per line: "10ms n0 7 ok 12ms 7".
+    /// "info 5.01s", "fail 12ms" or "open 10ms" can replace "ok 12ms 7".
     fn history(text: &str) -> Vec<EntryOf<Echo>> {
         let lines = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
         let entry = |(index, words): (u64, Vec<&str>)| {

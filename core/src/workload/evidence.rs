@@ -1,7 +1,8 @@
 //! Evidence for a problem: the few operations that prove it, and the time at which it was certain.
 //!
-//! A judge names the operations in a [`Citation`](super::Citation). The summary of the run looks them up, and keeps the result as
-//! [`Evidence`], which has no type parameter and is also stored as JSON. docs/reference/formats.md describes the keys.
+//! A judge names the operations in a [`Citation`](super::Citation). The summary of the run looks them up, and
+//! keeps the result as [`Evidence`], which has no type parameter and is also stored as JSON.
+//! docs/reference/formats.md describes the keys.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +14,8 @@ use crate::base::value::Value;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Evidence {
-    /// The time from which no later event could have undone the violation. No cited operation begins after it.
+    /// The time from which no later event could have undone the violation.
+    /// No cited operation begins after it.
     #[serde(rename = "certain_at_ns", with = "nanos")]
     pub certain_at: Time,
     /// The nodes concerned, the offending one first. Empty if the problem is one of the whole cluster.
@@ -22,7 +24,8 @@ pub struct Evidence {
     /// The keys concerned, in workloads that [have keys](super::Workload::keys).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub keys: Vec<Value>,
-    /// The operations, in the order in which they began. Empty if no operation shows the problem, as for a crash.
+    /// The operations, in the order in which they began.
+    /// Empty if no operation shows the problem, as for a crash.
     pub operations: Vec<CitedOperation>,
     /// The position in `operations` of the operation whose outcome is wrong.
     pub offending: Option<usize>,
@@ -42,7 +45,8 @@ impl Evidence {
         self.operations.get(self.offending?)
     }
 
-    /// Replaces the position of each operation in the history by its number in traces. `numbers` has one for each position.
+    /// Replaces the position of each operation in the history by its number in traces.
+    /// `numbers` has one for each position.
     pub(crate) fn renumber(&mut self, numbers: &[usize]) {
         let of_proof = self.proof.iter_mut().flat_map(|proof| proof.operations_mut());
         for operation in self.operations.iter_mut().chain(of_proof) {
@@ -55,7 +59,8 @@ impl Evidence {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CitedOperation {
-    /// The number of the operation in traces: its position among the planned operations, which the final requests follow.
+    /// The number of the operation in traces: its position among the planned operations, which the final
+    /// requests follow.
     #[serde(rename = "operation")]
     pub index: usize,
     /// The client that sent the request.
@@ -139,7 +144,8 @@ pub struct LinearizabilityProof {
     pub is_of_model: bool,
     /// The cited operations and the last few others of the key, in the order in which they began.
     pub operations: Vec<CitedOperation>,
-    /// The steps of the order that are among `operations`. An operation without a step had no effect, or had not yet taken effect.
+    /// The steps of the order that are among `operations`.
+    /// An operation without a step had no effect, or had not yet taken effect.
     pub order: Vec<OrderStep>,
     /// The position in `operations` of the operation that fits nowhere.
     pub misfit: usize,

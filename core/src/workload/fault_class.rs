@@ -11,7 +11,8 @@ pub enum FaultClass {
     Crash,
     /// A host goes down and loses its disk. Judges excuse the loss of values that only this node had.
     ///
-    /// Together with other faults, wipes can destroy every copy of a value before it is passed on. No protocol can prevent that.
+    /// Together with other faults, wipes can destroy every copy of a value before it is passed on.
+    /// No protocol can prevent that.
     Wipe,
     /// Hosts are paused. After the pause they process everything that arrived in the meantime.
     Pause,
@@ -23,7 +24,8 @@ pub enum FaultClass {
     Skew,
     /// Processes are killed, possibly all at once, and nodes restart from their disks.
     Kill,
-    /// Processes are stopped, possibly all at once, and lose most messages that are sent to them in the meantime.
+    /// Processes are stopped, possibly all at once, and lose most messages that are sent to them in the
+    /// meantime.
     Suspend,
 }
 

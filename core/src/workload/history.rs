@@ -16,7 +16,8 @@ pub struct Operation<Q> {
     pub node: NodeId,
     /// The request.
     pub request: Q,
-    /// Whether the operation only reads. Without a response, a read counts as failed, and any other operation has an unknown outcome.
+    /// Whether the operation only reads.
+    /// Without a response, a read counts as failed, and any other operation has an unknown outcome.
     pub effect: ReadOrWrite,
     /// Whether the operation belongs to the load or to the final reads.
     pub phase: Phase,
@@ -76,7 +77,8 @@ pub enum Outcome<A> {
 /// One operation of the history.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry<Q, A> {
-    /// The client that sent the request. If the planned client was still waiting for a response, this is its substitute.
+    /// The client that sent the request.
+    /// If the planned client was still waiting for a response, this is its substitute.
     pub client: ClientId,
     /// The node that received the request.
     pub node: NodeId,

@@ -1,7 +1,9 @@
-//! Kafka: clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's kafka workload).
+//! Kafka: clients append messages to logs, one for each key, and poll the messages of all clients
+//! (Maelstrom's kafka workload).
 //!
-//! Each client subscribes to some keys, and polls their logs from its next offsets. After each response it commits the offsets
-//! that it has reached. The poll and the commit are one operation in the history. The workload knows no protocol.
+//! Each client subscribes to some keys, and polls their logs from its next offsets. After each response it
+//! commits the offsets that it has reached. The poll and the commit are one operation in the history. The
+//! workload knows no protocol.
 
 use std::collections::BTreeMap;
 

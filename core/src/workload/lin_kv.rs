@@ -1,8 +1,8 @@
-//! A linearizable key-value store: clients read, write, and compare-and-set keys at any node, and every key must behave as one
-//! shared register (Maelstrom's lin-kv workload).
+//! A linearizable key-value store: clients read, write, and compare-and-set keys at any node, and every key
+//! must behave as one shared register (Maelstrom's lin-kv workload).
 //!
-//! The workload knows no protocol. Each key is judged separately, because linearizability is compositional (Herlihy and Wing,
-//! 1990): see core/src/workload/lin_kv/figures.rs.
+//! The workload knows no protocol. Each key is judged separately, because linearizability is compositional
+//! (Herlihy and Wing, 1990): see core/src/workload/lin_kv/figures.rs.
 
 use crate::base::hash::IndexSet;
 use crate::base::id::Members;
@@ -34,8 +34,9 @@ impl Workload for LinKv {
     const ABOUT: &'static str =
         "clients read, write, and compare-and-set keys; each key must behave like one shared register";
     const METRICS: &'static [Figure] = figures::METRICS;
-    /// All classes of faults except lost disks. A node that has lost its disk has forgotten its votes, so it could vote for two
-    /// conflicting values. It could notice the loss only by asking other nodes, which may be unreachable.
+    /// All classes of faults except lost disks. A node that has lost its disk has forgotten its votes, so it
+    /// could vote for two conflicting values. It could notice the loss only by asking other nodes, which may
+    /// be unreachable.
     const SURVIVES: &'static [FaultClass] = &[
         FaultClass::Partition,
         FaultClass::Crash,

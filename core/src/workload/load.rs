@@ -1,4 +1,5 @@
-//! The load: when clients send requests, and to which nodes, with Maelstrom's distributions. This module does not know what a request is.
+//! The load: when clients send requests, and to which nodes, with Maelstrom's distributions.
+//! This module does not know what a request is.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,32 +18,33 @@ const CLIENT_STREAM: u64 = 1;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Load {
-    /// Operations per second, over all clients together. 0 sends no requests. In the profile "maelstrom" the rate is lower while
-    /// all clients wait for responses.
+    /// Operations per second, over all clients together. 0 sends no requests.
+    /// In the profile "maelstrom" the rate is lower while all clients wait for responses.
     pub rate: f64,
     /// How long clients send requests. The storm, which is the phase with faults, ends then.
     pub time_limit: Span,
     /// Which client sends the next request.
     pub workers: ClientAssignment,
-    /// Size of each value, such as "10kB", or a distribution, written like a latency. A value adds its size to every message that carries it.
-    /// Without this key, values are short numbers.
+    /// Size of each value, such as "10kB", or a distribution, written like a latency.
+    /// A value adds its size to every message that carries it. Without this key, values are short numbers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<Distribution<ByteSize>>,
 }
 
 /// The order in which clients send requests. Worker i sends its requests to node i mod the number of nodes.
 ///
-/// In the profile "maelstrom" a client that still waits for a response sends nothing: the next idle client takes its turn, and if
-/// all clients are busy, the load waits. In the profile "ideal" a fresh client replaces a busy one: always with "in_turn", and
-/// otherwise only if all clients are busy. A file with explicit operations names the client of each.
+/// In the profile "maelstrom" a client that still waits for a response sends nothing: the next idle client
+/// takes its turn, and if all clients are busy, the load waits. In the profile "ideal" a fresh client
+/// replaces a busy one: always with "in_turn", and otherwise only if all clients are busy. A file with
+/// explicit operations names the client of each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ClientAssignment {
     /// One client after the other.
     #[default]
     InTurn,
-    /// One client after the other, but the first client twice per round: it also takes the turn of the nemesis, as in current
-    /// versions of Maelstrom.
+    /// One client after the other, but the first client twice per round: it also takes the turn of the
+    /// nemesis, as in current versions of Maelstrom.
     Rotating,
     /// A random client, as in the Maelstrom version of 2021, for which its tutorial was written.
     Random,
@@ -57,7 +59,8 @@ impl ClientAssignment {
         let clients = u64::from(clients);
         let client = match self {
             ClientAssignment::InTurn => turn % clients,
-            // A round has N + 1 turns. The last turn belongs to the nemesis, which is never idle, so the first client takes that turn.
+            // A round has N + 1 turns.
+            // The last turn belongs to the nemesis, which is never idle, so the first client takes that turn.
             ClientAssignment::Rotating => turn % (clients + 1) % clients,
             ClientAssignment::Random => stream.below(clients),
         };
@@ -97,8 +100,9 @@ impl Load {
 
     crate::former_name!(problem => validation_error(self: &Self) -> Option<(&'static str, String)>);
 
-    /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Client i sends its requests to
-    /// node i mod the number of nodes. `draw_request` returns a random request, and whether that request only reads or may write.
+    /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Client
+    /// i sends its requests to node i mod the number of nodes. `draw_request` returns a random request, and
+    /// whether that request only reads or may write.
     pub fn draw<Q>(
         &self,
         members: &Members,
@@ -127,10 +131,11 @@ impl Load {
     }
 }
 
-/// Declares the `Config` of a workload: a field `load`, and the given fields. A scenario file has all their keys in one object.
+/// Declares the `Config` of a workload: a field `load`, and the given fields.
+/// A scenario file has all their keys in one object.
 ///
-/// `#[serde(flatten)]` would be simpler, but its errors name neither a position nor the allowed keys, and `load` could not have
-/// defaults for each workload.
+/// `#[serde(flatten)]` would be simpler, but its errors name neither a position nor the allowed keys, and
+/// `load` could not have defaults for each workload.
 macro_rules! config_with_load {
     (
         schema_name: $name:literal,

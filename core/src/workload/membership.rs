@@ -1,8 +1,8 @@
-//! Workload `membership`: every node keeps a list of the live nodes. The judge measures how soon nodes learn of failures, and how often
-//! their lists are wrong.
+//! Workload `membership`: every node keeps a list of the live nodes.
+//! The judge measures how soon nodes learn of failures, and how often their lists are wrong.
 //!
-//! Nodes report changes of their lists as [`Event`]s, and the figures are computed from these events. An external program reports no
-//! events, so its changes are derived from the lists that clients read.
+//! Nodes report changes of their lists as [`Event`]s, and the figures are computed from these events.
+//! An external program reports no events, so its changes are derived from the lists that clients read.
 
 use serde::Serialize;
 

@@ -1,7 +1,8 @@
-//! Workloads: which requests clients send, and how the answers are judged. A workload knows no protocol and no host.
+//! Workloads: which requests clients send, and how the answers are judged.
+//! A workload knows no protocol and no host.
 //!
-//! A judge sees the *history*, which is every operation with its outcome (ok, fail or info, as in Jepsen), and what a *witness*
-//! collected from the events that nodes emit. Each workload is a file in `workload/`.
+//! A judge sees the *history*, which is every operation with its outcome (ok, fail or info, as in Jepsen),
+//! and what a *witness* collected from the events that nodes emit. Each workload is a file in `workload/`.
 
 use std::any::TypeId;
 use std::borrow::Cow;
@@ -84,7 +85,8 @@ pub fn has_sized_values(name: &str) -> bool {
     [broadcast::Broadcast::NAME, g_set::GSet::NAME].contains(&name)
 }
 
-/// Returns whether a workload accepts the setting `size`, because its settings are a plain [`Load`], but makes no use of it.
+/// Returns whether a workload accepts the setting `size`, because its settings are a plain [`Load`], but
+/// makes no use of it.
 pub(crate) fn has_unused_size<W: Workload>() -> bool {
     TypeId::of::<W::Config>() == TypeId::of::<Load>() && !has_sized_values(W::NAME)
 }
@@ -95,21 +97,24 @@ pub trait Workload: Interface {
     const NAME: &'static str;
     /// One sentence of description for `rumormill list`.
     const ABOUT: &'static str;
-    /// Figures that reports show, in this order, and that a scenario's `expect` may bound. Tables of many runs show only the
-    /// [headline](Figure::headline) figures, or the first three if none is a headline.
+    /// Figures that reports show, in this order, and that a scenario's `expect` may bound. Tables of many
+    /// runs show only the [headline](Figure::headline) figures, or the first three if none is a headline.
     const METRICS: &'static [Figure] = &[];
-    /// Classes of faults under which every protocol for this workload must still get the strict verdict "pass". By default all.
+    /// Classes of faults under which every protocol for this workload must still get the strict verdict
+    /// "pass". By default all.
     const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
-    /// Number of setup messages per node in Maelstrom: 2 for `init` and its reply, or 4 if the workload also sends `topology`.
-    /// Maelstrom counts these messages; the simulator does not send them.
+    /// Number of setup messages per node in Maelstrom: 2 for `init` and its reply, or 4 if the workload also
+    /// sends `topology`. Maelstrom counts these messages; the simulator does not send them.
     const GREETINGS: u64 = 2;
     /// Whether Maelstrom has this workload, so that reports can say what its verdict would be.
     #[doc(hidden)]
     const IS_IN_MAELSTROM: bool = false;
-    /// Whether Maelstrom's client treats every error as indeterminate. Maelstrom's statistics then count no operation as failed.
+    /// Whether Maelstrom's client treats every error as indeterminate.
+    /// Maelstrom's statistics then count no operation as failed.
     #[doc(hidden)]
     const ERRORS_ARE_UNKNOWN: bool = false;
-    /// Names, or prefixes of names, of the figures that need events from the nodes. External programs emit no such events.
+    /// Names, or prefixes of names, of the figures that need events from the nodes.
+    /// External programs emit no such events.
     const ANNOUNCED: &'static [&'static str] = &[];
     /// Settings in the scenario file: a [`Load`], or a type that contains one with `#[serde(flatten)]`.
     type Config: AsRef<Load> + Clone + fmt::Debug + Default + Serialize + DeserializeOwned + JsonSchema;
@@ -123,12 +128,14 @@ pub trait Workload: Interface {
         config.as_ref().time_limit
     }
 
-    /// Estimates how many operations [`draw`](Workload::draw) would create, so that callers can check first that they fit into memory.
+    /// Estimates how many operations [`draw`](Workload::draw) would create, so that callers can check first
+    /// that they fit into memory.
     fn expected(config: &Self::Config) -> f64 {
         config.as_ref().expected_operation_count()
     }
 
-    /// Returns the first invalid setting, as its key and a description. Deserialization has already rejected wrong types.
+    /// Returns the first invalid setting, as its key and a description.
+    /// Deserialization has already rejected wrong types.
     fn problem(config: &Self::Config) -> Option<(&'static str, String)> {
         config.as_ref().validation_error()
     }
@@ -138,7 +145,8 @@ pub trait Workload: Interface {
         Self::problem(config)
     }
 
-    /// Draws the operations of a run. `clients` is the number of clients. They take turns, and client i uses node i mod the node count.
+    /// Draws the operations of a run. `clients` is the number of clients.
+    /// They take turns, and client i uses node i mod the node count.
     fn draw(
         config: &Self::Config,
         members: &Members,
@@ -146,14 +154,17 @@ pub trait Workload: Interface {
         key: Key,
     ) -> Vec<Operation<Self::Request>>;
 
-    /// Returns the request that clients send to every node after the cluster has settled, if the workload has one.
+    /// Returns the request that clients send to every node after the cluster has settled, if the workload has
+    /// one.
     ///
-    /// A run fails if a live node that can reach a majority does not answer it. The judge need not check this.
+    /// A run fails if a live node that can reach a majority does not answer it.
+    /// The judge need not check this.
     fn final_request() -> Option<Self::Request> {
         None
     }
 
-    /// Returns the requests that check, after the run with this history, whether the cluster has recovered. `None` if there is no such check.
+    /// Returns the requests that check, after the run with this history, whether the cluster has recovered.
+    /// `None` if there is no such check.
     #[doc(hidden)]
     fn recovery_plan(
         _config: &Self::Config,
@@ -162,7 +173,8 @@ pub trait Workload: Interface {
         None
     }
 
-    /// Returns whether the request only reads. An unanswered read counts as failed. By default, requests of the final request's type are reads.
+    /// Returns whether the request only reads. An unanswered read counts as failed.
+    /// By default, requests of the final request's type are reads.
     fn is_read(request: &Self::Request) -> bool {
         Self::final_request().is_some_and(|read| type_of(&read) == type_of(request))
     }
@@ -180,37 +192,42 @@ pub trait Workload: Interface {
         type_of(request).unwrap_or("request")
     }
 
-    /// Returns the keys that a request reads or writes, in a workload whose keys are independent. Shrinking first tries to keep only the
-    /// requests for the keys of the [`Evidence`].
+    /// Returns the keys that a request reads or writes, in a workload whose keys are independent.
+    /// Shrinking first tries to keep only the requests for the keys of the [`Evidence`].
     fn keys(_request: &Self::Request) -> Vec<Value> {
         Vec::new()
     }
 
-    /// Describes a request for [`Evidence`] in a few words, such as "write key 0 = 2". By default its type and its fields are shown.
+    /// Describes a request for [`Evidence`] in a few words, such as "write key 0 = 2".
+    /// By default its type and its fields are shown.
     fn describe_request(_request: &Self::Request) -> Option<String> {
         None
     }
 
-    /// Describes a response for [`Evidence`] in a few words. By default its fields are shown, or "ok" if it has none.
+    /// Describes a response for [`Evidence`] in a few words.
+    /// By default its fields are shown, or "ok" if it has none.
     fn describe_response(_response: &Self::Response) -> Option<String> {
         None
     }
 
-    /// Sums up a run for reports and pages. By default a pass shows that all answers are right, and has the rows of `--verbose`.
+    /// Sums up a run for reports and pages.
+    /// By default a pass shows that all answers are right, and has the rows of `--verbose`.
     fn synopsis(run: &RunFigures<'_>) -> Synopsis {
         Synopsis { rows: run.rows.to_vec(), ..Synopsis::new(run.describe_answers("right")) }
     }
 
-    /// Returns whether, after a timeout, Maelstrom ignores only the late response (`true`) or all further output of the node (`false`).
-    /// Only tests of external programs use this.
+    /// Returns whether, after a timeout, Maelstrom ignores only the late response (`true`) or all further
+    /// output of the node (`false`). Only tests of external programs use this.
     ///
-    /// It is `false` if the workload's client disconnects after the timeout (src/maelstrom/workload/*.clj): by default, after a write.
+    /// It is `false` if the workload's client disconnects after the timeout (src/maelstrom/workload/*.clj):
+    /// by default, after a write.
     fn ignores_late_response(timed_out: ReadOrWrite) -> bool {
         timed_out == ReadOrWrite::Reads
     }
 
-    /// Returns whether a request concerns the node that receives it, such as a request to leave. Group weights never redirect such a request,
-    /// and its node need not answer the [final request](Workload::final_request).
+    /// Returns whether a request concerns the node that receives it, such as a request to leave. Group
+    /// weights never redirect such a request, and its node need not answer the [final
+    /// request](Workload::final_request).
     fn is_about_its_node(_request: &Self::Request) -> bool {
         false
     }
@@ -237,7 +254,8 @@ pub trait Workload: Interface {
         run_context: &RunContext<'_>,
     ) -> Judged<Self::Figures>;
 
-    /// Judges a history. Override this instead of [`judge`](Workload::judge) if the verdict depends on the workload's settings.
+    /// Judges a history.
+    /// Override this instead of [`judge`](Workload::judge) if the verdict depends on the workload's settings.
     fn judge_by(
         _: &Self::Config,
         history: &[EntryOf<Self>],
@@ -247,8 +265,9 @@ pub trait Workload: Interface {
         Self::judge(history, collector, run_context)
     }
 
-    /// Like [`judge_by`](Workload::judge_by), for a caller that needs only the strict verdict, the problems and the figures named in
-    /// `_figures`. An override may skip everything else for speed, including Maelstrom's verdict.
+    /// Like [`judge_by`](Workload::judge_by), for a caller that needs only the strict verdict, the problems
+    /// and the figures named in `_figures`. An override may skip everything else for speed, including
+    /// Maelstrom's verdict.
     fn judge_for(
         config: &Self::Config,
         history: &[EntryOf<Self>],
@@ -259,7 +278,8 @@ pub trait Workload: Interface {
         Self::judge_by(config, history, collector, run_context)
     }
 
-    /// Returns only the strict verdict of [`judge_by`](Workload::judge_by). An override can speed up callers that judge many runs.
+    /// Returns only the strict verdict of [`judge_by`](Workload::judge_by).
+    /// An override can speed up callers that judge many runs.
     fn verdict(
         config: &Self::Config,
         history: &[EntryOf<Self>],
@@ -272,20 +292,24 @@ pub trait Workload: Interface {
 
 /// Client state that decides which requests follow, for workloads whose requests depend on earlier responses.
 ///
-/// One instance holds the state of all clients of a run. It sees their requests and responses, and nothing else. So the same
-/// operations and responses lead to the same requests, and a run can be replayed and shrunk.
+/// One instance holds the state of all clients of a run. It sees their requests and responses, and nothing
+/// else. So the same operations and responses lead to the same requests, and a run can be replayed and
+/// shrunk.
 #[doc(hidden)]
 pub trait ClientSession<Q, A>: fmt::Debug {
-    /// Fills in the parts of a request that depend on the state of the client. Called just before the client sends it.
+    /// Fills in the parts of a request that depend on the state of the client.
+    /// Called just before the client sends it.
     fn complete(&mut self, client: ClientId, request: Q, phase: Phase) -> Q;
 
     /// Processes a response. The client may send another request as part of the same operation.
     fn hear(&mut self, client: ClientId, request: &Q, response: A) -> ResponseAction<Q, A>;
 
-    /// Copies the state of the client `busy`, which still waits for a response, to the new client that takes over its next requests.
+    /// Copies the state of the client `busy`, which still waits for a response, to the new client that takes
+    /// over its next requests.
     fn stand_in(&mut self, busy: ClientId, replacement: ClientId);
 
-    /// Returns the delay until the client repeats its final request, or `None` if it is done. Called when a final operation ends.
+    /// Returns the delay until the client repeats its final request, or `None` if it is done.
+    /// Called when a final operation ends.
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span>;
 }
 
@@ -317,12 +341,14 @@ pub trait EventCollector<E> {
     /// Records an event of a node.
     fn see(&mut self, time: Time, node: NodeId, event: &E);
 
-    /// Like [`see`](EventCollector::see), but also receives the number of messages that nodes have sent to each other so far.
+    /// Like [`see`](EventCollector::see), but also receives the number of messages that nodes have sent to
+    /// each other so far.
     fn see_among(&mut self, time: Time, node: NodeId, event: &E, _messages_sent: u64) {
         self.see(time, node, event);
     }
 
-    /// Returns the last time at which a node learned something new, and how many messages nodes had sent to each other by then.
+    /// Returns the last time at which a node learned something new, and how many messages nodes had sent to
+    /// each other by then.
     fn last_news(&self) -> Option<(Time, u64)> {
         None
     }
@@ -335,7 +361,8 @@ pub trait EventCollector<E> {
         None
     }
 
-    /// Names the nodes that will go down permanently, which values need not reach. Called before the run begins.
+    /// Names the nodes that will go down permanently, which values need not reach.
+    /// Called before the run begins.
     fn leave_out(&mut self, _dead: &NodeSet) {}
 
     /// Divides the cluster into regions, each with its name and its nodes, before the run begins.
@@ -344,7 +371,8 @@ pub trait EventCollector<E> {
     /// Records that a node runs again after it was down or paused.
     fn rise(&mut self, _time: Time, _node: NodeId) {}
 
-    /// Records that a node has a value, because a message or a read shows it. Called only for nodes that emit no events.
+    /// Records that a node has a value, because a message or a read shows it.
+    /// Called only for nodes that emit no events.
     fn observe(&mut self, _time: Time, _node: NodeId, _value: &Value) {}
 }
 
@@ -376,7 +404,8 @@ impl fmt::Display for Verdict {
 /// A problem that a judge found in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Problem {
-    /// Short name for the kind of failure. Shrinking keeps a smaller scenario only if it fails with the same kind.
+    /// Short name for the kind of failure.
+    /// Shrinking keeps a smaller scenario only if it fails with the same kind.
     pub kind: Cow<'static, str>,
     /// One sentence that says what happened and where.
     pub text: String,
@@ -385,12 +414,14 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Creates a problem that affects no particular value. `kind` is a short name such as "lost"; `text` says what happened and where.
+    /// Creates a problem that affects no particular value.
+    /// `kind` is a short name such as "lost"; `text` says what happened and where.
     pub fn new(kind: impl Into<Cow<'static, str>>, text: impl Into<String>) -> Problem {
         Problem { kind: kind.into(), text: text.into(), value: None }
     }
 
-    /// Returns a short name of the kind for people, such as "not linearizable". Unlike [`kind`](Problem::kind), it may be reworded.
+    /// Returns a short name of the kind for people, such as "not linearizable".
+    /// Unlike [`kind`](Problem::kind), it may be reworded.
     pub fn title(&self) -> &str {
         problem_title(&self.kind)
     }
@@ -442,7 +473,8 @@ pub struct Judged<F> {
     pub problems: Vec<Problem>,
     /// The workload's results for JSON output, with the keys that Maelstrom uses.
     pub figures: F,
-    /// Value of each figure in [`Workload::METRICS`], except those with a deadline in their name, such as `time_to_all_within_2s`.
+    /// Value of each figure in [`Workload::METRICS`], except those with a deadline in their name, such as
+    /// `time_to_all_within_2s`.
     pub metrics: Vec<(&'static str, Metric)>,
     /// Durations from which figures with a deadline, such as `time_to_all_within_2s`, are computed.
     pub times: Vec<Times>,
@@ -459,7 +491,8 @@ fn format_millis(span: Span) -> String {
     format!("{:.1} ms", span.as_nanos() as f64 / 1e6)
 }
 
-/// Returns the slot of `node` in a table that is indexed by node. Grows the table with default values if it is too short.
+/// Returns the slot of `node` in a table that is indexed by node.
+/// Grows the table with default values if it is too short.
 fn node_slot<T: Default>(table: &mut Vec<T>, node: NodeId) -> &mut T {
     while table.len() <= node.index() {
         table.push(T::default());
@@ -467,7 +500,8 @@ fn node_slot<T: Default>(table: &mut Vec<T>, node: NodeId) -> &mut T {
     &mut table[node.index()]
 }
 
-/// Returns the number of random histories for a test of a judge: ten times as many if RUMORMILL_THOROUGH=1 is set.
+/// Returns the number of random histories for a test of a judge: ten times as many if RUMORMILL_THOROUGH=1 is
+/// set.
 #[cfg(test)]
 #[expect(clippy::disallowed_methods, reason = "only tests read the environment")]
 pub(crate) fn case_count(default_count: u64) -> u64 {

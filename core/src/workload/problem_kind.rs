@@ -1,14 +1,15 @@
 //! Kinds of problems, and the fingerprints that are made of them.
 //!
-//! Sweeps and explorations store both as strings, and later runs are compared with the stored ones. So these strings are identifiers: to
-//! explain a problem better, reword [`Problem::text`].
+//! Sweeps and explorations store both as strings, and later runs are compared with the stored ones.
+//! So these strings are identifiers: to explain a problem better, reword [`Problem::text`].
 
 use std::fmt;
 
 use super::Problem;
 
 crate::identifiers! {
-    /// A kind of problem of the built-in judges and of the simulator. Anomalies of logs and transactions have enums of their own.
+    /// A kind of problem of the built-in judges and of the simulator.
+    /// Anomalies of logs and transactions have enums of their own.
     pub enum ProblemKind {
         // Several workloads.
         Silent = "silent",
@@ -60,7 +61,8 @@ crate::identifiers! {
 }
 
 impl ProblemKind {
-    /// Returns the kind of a problem, without its detail. `None` for other kinds, such as those of a user's judge.
+    /// Returns the kind of a problem, without its detail.
+    /// `None` for other kinds, such as those of a user's judge.
     pub fn of(problem: &Problem) -> Option<ProblemKind> {
         ProblemKind::from_kind(&problem.kind)
     }

@@ -1,10 +1,12 @@
-//! Short names of the kinds of problems, for people. The identifiers of the kinds are stored in files and never change; these names may.
+//! Short names of the kinds of problems, for people.
+//! The identifiers of the kinds are stored in files and never change; these names may.
 
 use super::kafka::LogAnomaly;
 use super::problem_kind::ProblemKind;
 use super::txn::kind::Kind;
 
-/// Returns the short name of a [kind](super::Problem::kind), such as "not linearizable". An unknown kind is its own name.
+/// Returns the short name of a [kind](super::Problem::kind), such as "not linearizable".
+/// An unknown kind is its own name.
 pub fn problem_title(kind: &str) -> &str {
     let (id, detail) = kind.split_once(": ").unwrap_or((kind, ""));
     let built_in = ProblemKind::from_id(id).filter(|built_in| {
@@ -21,7 +23,8 @@ pub fn list_problem_kinds() -> Vec<String> {
     ids.map(str::to_owned).chain(Kind::list_all().map(|kind| kind.to_string())).collect()
 }
 
-/// Names for those faults of external programs whose identifiers do not speak for themselves (src/process/violations.rs).
+/// Names for those faults of external programs whose identifiers do not speak for themselves
+/// (src/process/violations.rs).
 const PROGRAM_TITLES: [(&str, &str); 13] = [
     ("not a message", "stray output"),
     ("blank line", "blank line on stdout"),

@@ -5,19 +5,23 @@
 use super::{Citation, Entry, Problem};
 use crate::base::value::Value;
 
-/// The requests that check a cluster after a run. The default has none, so only the readiness of servers is checked.
+/// The requests that check a cluster after a run.
+/// The default has none, so only the readiness of servers is checked.
 #[expect(missing_debug_implementations, reason = "it holds a closure")]
 pub struct RecoveryPlan<Q, A> {
-    /// Requests for every node, which together read all that clients have written. Empty if the final request has done that.
+    /// Requests for every node, which together read all that clients have written.
+    /// Empty if the final request has done that.
     pub(crate) reads: Vec<Q>,
-    /// Returns the write for the attempt with this number. An earlier attempt may have taken effect, so its value is not used again.
+    /// Returns the write for the attempt with this number.
+    /// An earlier attempt may have taken effect, so its value is not used again.
     pub(crate) write: Option<Box<dyn Fn(i64) -> Q>>,
     /// The request that reads what `write` has written.
     pub(crate) read_back: Option<Q>,
-    /// Only for a judge that accepts stale reads. The reads are repeated for as long as this finds a write that they lack.
+    /// Only for a judge that accepts stale reads.
+    /// The reads are repeated for as long as this finds a write that they lack.
     pub(crate) find_lost_write: Option<LossFinder<Q, A>>,
-    /// Whether the verdict rests on these requests. They are then sent after a run without faults, too, and the
-    /// run has no verdict if the judge gives up on them.
+    /// Whether the verdict rests on these requests. They are then sent after a run without faults, too, and
+    /// the run has no verdict if the judge gives up on them.
     pub(crate) needs_verdict: bool,
 }
 
@@ -42,7 +46,8 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
         RecoveryPlan { reads: vec![request], ..RecoveryPlan::default() }
     }
 
-    /// Returns a plan that writes a number above all `written` values. If there are none, the run has no writes, and neither has the plan.
+    /// Returns a plan that writes a number above all `written` values.
+    /// If there are none, the run has no writes, and neither has the plan.
     pub(super) fn writing<'a>(
         written: impl Iterator<Item = &'a Value>,
         to_request: impl Fn(Value) -> Q + 'static,
@@ -53,7 +58,8 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
     }
 }
 
-/// Returns the number with which a value begins, or 0. A program gets a value with a size as a text that begins with its number.
+/// Returns the number with which a value begins, or 0.
+/// A program gets a value with a size as a text that begins with its number.
 fn to_leading_number(value: &Value) -> u32 {
     if let Some(number) = value.as_index() {
         return u32::try_from(number).unwrap_or(0);

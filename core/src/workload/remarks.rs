@@ -1,5 +1,5 @@
-//! Remarks of a judge on its verdicts. They are rows of a [`Judged`] with reserved labels, which reports show next to the verdict instead
-//! of among the figures.
+//! Remarks of a judge on its verdicts. They are rows of a [`Judged`] with reserved labels, which reports show
+//! next to the verdict instead of among the figures.
 
 use super::Judged;
 
@@ -8,11 +8,13 @@ crate::identifiers! {
     pub enum Remark {
         /// The row says what a judge did not check. The summary of a run turns it into a warning.
         NotChecked = "not checked",
-        /// The row says why Maelstrom's checker gives no pass. Its text continues "Maelstrom says fail, since".
+        /// The row says why Maelstrom's checker gives no pass.
+        /// Its text continues "Maelstrom says fail, since".
         MaelstromReason = "Maelstrom",
         /// The row says that the check of recovery has succeeded. The full report prints it with this label.
         Recovered = "recovery",
-        /// The row says that only the check of recovery has failed the run. The full report prints it with this label.
+        /// The row says that only the check of recovery has failed the run.
+        /// The full report prints it with this label.
         FoundAfterRun = "found by",
         /// The row counts the bytes of messages. The short report has a shorter one.
         Bytes = "bytes",

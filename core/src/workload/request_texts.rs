@@ -1,4 +1,5 @@
-//! Words for requests of which only the JSON is known, so that a diagram writes all requests as the evidence writes the cited ones.
+//! Words for requests of which only the JSON is known, so that a diagram writes all requests as the evidence
+//! writes the cited ones.
 
 use serde::Deserialize;
 

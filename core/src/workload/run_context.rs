@@ -16,7 +16,8 @@ pub struct RunContext<'a> {
     pub crashes: &'a [(NodeId, Time)],
     /// A lost operation is forgiven if its node lost its disk at most this long after the acknowledgement.
     ///
-    /// `None` if nodes emit events. No grace period is needed then, because the events show exactly which nodes had the value.
+    /// `None` if nodes emit events.
+    /// No grace period is needed then, because the events show exactly which nodes had the value.
     pub grace: Option<Span>,
     /// The faults of the run. [`faults`](RunContext::faults) returns them.
     #[doc(hidden)]
@@ -44,10 +45,11 @@ impl<'a> RunContext<'a> {
         }
     }
 
-    /// Records which operations prove a problem, and returns the problem. Reports, pages and the shrinker start from this
-    /// [evidence](crate::run::Summary::evidence_of).
+    /// Records which operations prove a problem, and returns the problem.
+    /// Reports, pages and the shrinker start from this [evidence](crate::run::Summary::evidence_of).
     ///
-    /// `citation` is called only if the evidence is needed. If the problem is changed afterwards, it loses its evidence.
+    /// `citation` is called only if the evidence is needed.
+    /// If the problem is changed afterwards, it loses its evidence.
     pub fn cite(&self, problem: Problem, citation: impl FnOnce() -> Citation) -> Problem {
         if let Some(citations) = self.fault_log.citations() {
             citations.record(&problem, citation);
@@ -78,7 +80,8 @@ impl<'a> RunContext<'a> {
         DowntimeIndex::new(&[self.wipes, &self.permanently_down()].concat())
     }
 
-    /// Returns the members except the nodes that went down permanently. Only survivors must answer a final read.
+    /// Returns the members except the nodes that went down permanently.
+    /// Only survivors must answer a final read.
     ///
     /// A node that clients never use is among them only if it has answered.
     pub fn survivors(&self) -> Members {
@@ -93,7 +96,8 @@ impl<'a> RunContext<'a> {
         self.is_in_grace(&DowntimeIndex::new(self.wipes), node, acknowledged_at)
     }
 
-    /// Returns whether `wipes` has a wipe of `node` within the grace period after `acknowledged_at`, or the user forgives a power loss then.
+    /// Returns whether `wipes` has a wipe of `node` within the grace period after `acknowledged_at`, or the
+    /// user forgives a power loss then.
     #[doc(hidden)]
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged_at: Time) -> bool {
         let wiped_at = wipes.next_outage(node, acknowledged_at);

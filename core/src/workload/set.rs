@@ -1,6 +1,8 @@
-//! The judge of the workloads whose clients add values to a set and read it: broadcast and g-set. It is generic over their requests.
+//! The judge of the workloads whose clients add values to a set and read it: broadcast and g-set.
+//! It is generic over their requests.
 //!
-//! `deliveries` records how values spread. `full` compares the adds with the reads, and `figures` makes the verdict and the figures from both.
+//! `deliveries` records how values spread.
+//! `full` compares the adds with the reads, and `figures` makes the verdict and the figures from both.
 
 use super::{
     Entry, EntryOf, Judged, Outcome, RunContext, RunFigures, Synopsis, Verdict, Workload, time_to_all,

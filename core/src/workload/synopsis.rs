@@ -1,4 +1,5 @@
-//! What reports say about a run in the words of its workload. The short report, `--verbose` and pages all take it from here.
+//! What reports say about a run in the words of its workload.
+//! The short report, `--verbose` and pages all take it from here.
 
 use crate::base::figure::{Figure, Metric};
 
@@ -39,7 +40,8 @@ impl RunFigures<'_> {
         self.describe_requests(whole, &format!("all answers are {property}"))
     }
 
-    /// Returns the sentence `whole` if all requests succeeded. Otherwise counts those that did, and continues with `clause`.
+    /// Returns the sentence `whole` if all requests succeeded.
+    /// Otherwise counts those that did, and continues with `clause`.
     pub(super) fn describe_requests(&self, whole: String, clause: &str) -> String {
         match (self.succeeded, self.unsuccessful) {
             (0, _) => "The nodes did nothing wrong".to_owned(),
@@ -55,7 +57,8 @@ impl RunFigures<'_> {
 pub struct Synopsis {
     /// What the run has shown if it passes, without a full stop: "All 20 answers are right".
     pub sentence: String,
-    /// Lines for the short report of a pass, each with a label and a text. The last ones are left out if they do not fit.
+    /// Lines for the short report of a pass, each with a label and a text.
+    /// The last ones are left out if they do not fit.
     pub rows: Vec<(&'static str, String)>,
     /// The distribution that the short report shows, as its label and its [name](super::Times::name).
     #[doc(hidden)]
@@ -72,7 +75,8 @@ pub struct Synopsis {
     /// A clause that counts the lost values, if there are several. Reports add where they are missing.
     #[doc(hidden)]
     pub losses: Option<String>,
-    /// Whether lost messages can explain a failure. They explain missing values, but not, for example, a wrong answer.
+    /// Whether lost messages can explain a failure.
+    /// They explain missing values, but not, for example, a wrong answer.
     #[doc(hidden)]
     pub blames_lost_messages: bool,
     /// Whether the problems that follow the first one, and are of its kind, are the steps of its proof.

@@ -1,7 +1,9 @@
-//! Figures for workloads that spread values: the time until every live node has a write, and the number of messages after that.
+//! Figures for workloads that spread values: the time until every live node has a write, and the number of
+//! messages after that.
 //!
-//! Every acknowledged write counts, even if it never reaches all nodes. For a node that was down or paused, the time starts when the node
-//! runs again; only the `elapsed_to_all` figures include downtime. This module knows neither the values nor the protocol.
+//! Every acknowledged write counts, even if it never reaches all nodes. For a node that was down or paused,
+//! the time starts when the node runs again; only the `elapsed_to_all` figures include downtime. This module
+//! knows neither the values nor the protocol.
 
 use super::synopsis::{RunFigures, Synopsis, format_all_nodes};
 use crate::base::figure::{Figure, Metric, Times, concat};
@@ -117,7 +119,8 @@ pub struct Idle {
     pub is_endless: bool,
 }
 
-/// When each node last restarted or resumed, indexed by node. Time 0 for nodes that were never down or paused.
+/// When each node last restarted or resumed, indexed by node.
+/// Time 0 for nodes that were never down or paused.
 #[derive(Clone, Debug, Default)]
 pub struct Uptimes(Vec<Time>);
 
@@ -144,7 +147,8 @@ pub struct Arrivals {
     first: Time,
     /// Time of the latest arrival, among the nodes that have not restarted or resumed since `first`.
     last: Time,
-    /// `(arrival time, resume time)` for each node that restarted or resumed between `first` and the value's arrival.
+    /// `(arrival time, resume time)` for each node that restarted or resumed between `first` and the value's
+    /// arrival.
     after_resume: Vec<(Time, Time)>,
     /// Number of nodes that the value has reached.
     pub nodes: u32,
@@ -158,7 +162,8 @@ impl Arrivals {
 
     crate::former_name!(from => new(first: Time) -> Arrivals);
 
-    /// Records that the value reached one more node at `time`. `live_since` is when that node last started or resumed.
+    /// Records that the value reached one more node at `time`.
+    /// `live_since` is when that node last started or resumed.
     #[inline]
     pub fn record_arrival(&mut self, time: Time, live_since: Time) {
         self.nodes += 1;
@@ -171,7 +176,8 @@ impl Arrivals {
 
     crate::former_name!(reach => record_arrival(self: &mut Self, time: Time, live_since: Time));
 
-    /// Returns the longest time that any node waited for the value. A wait starts at `from`, or when the node resumed if that is later.
+    /// Returns the longest time that any node waited for the value.
+    /// A wait starts at `from`, or when the node resumed if that is later.
     ///
     /// Returns `None` if the value reached fewer than `nodes` nodes.
     pub fn time_to_all(&self, from: Time, nodes: u32) -> Option<Span> {
@@ -182,15 +188,16 @@ impl Arrivals {
 
     crate::former_name!(to_all => time_to_all(self: &Self, from: Time, nodes: u32) -> Option<Span>);
 
-    /// Returns the time from `from` until the last node had the value, including the time in which nodes were down or paused.
-    /// `None` if the value did not reach all `nodes`.
+    /// Returns the time from `from` until the last node had the value, including the time in which nodes were
+    /// down or paused. `None` if the value did not reach all `nodes`.
     pub fn elapsed(&self, from: Time, nodes: u32) -> Option<Span> {
         let arrivals_after_resume = self.after_resume.iter().map(|(time, _)| *time);
         (self.nodes >= nodes).then(|| arrivals_after_resume.fold(self.last, Time::max).since(from))
     }
 }
 
-/// How long all acknowledged writes took to reach all nodes, measured from the acknowledgement and from the request.
+/// How long all acknowledged writes took to reach all nodes, measured from the acknowledgement and from the
+/// request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PropagationTimes {
     since_ack: Times,
@@ -204,8 +211,8 @@ pub struct PropagationTimes {
 #[doc(hidden)]
 pub use PropagationTimes as ToAll;
 
-/// Sentinel for a finite but unknown duration: a read showed the value at a node, but not when it arrived there.
-/// It sorts after all known durations, so quantiles are never underestimated.
+/// Sentinel for a finite but unknown duration: a read showed the value at a node, but not when it arrived
+/// there. It sorts after all known durations, so quantiles are never underestimated.
 pub(crate) const UNKNOWN: Span = Span::FOREVER;
 
 /// Converts a duration to a metric, mapping [`UNKNOWN`] to `Metric::None`.
@@ -223,9 +230,11 @@ pub enum Basis {
 }
 
 impl PropagationTimes {
-    /// Creates the figures from one pair for each write: the time to reach all nodes, measured from its acknowledgement and from its request.
+    /// Creates the figures from one pair for each write: the time to reach all nodes, measured from its
+    /// acknowledgement and from its request.
     ///
-    /// `None` means that the write never reached all nodes. The `elapsed_to_all` figures start empty; see [`with_elapsed`](Self::with_elapsed).
+    /// `None` means that the write never reached all nodes.
+    /// The `elapsed_to_all` figures start empty; see [`with_elapsed`](Self::with_elapsed).
     pub fn new(times: Vec<(Option<Span>, Option<Span>)>) -> PropagationTimes {
         PropagationTimes {
             since_ack: Times::new("time_to_all", times.iter().map(|(since_ack, _)| *since_ack)),
@@ -236,7 +245,8 @@ impl PropagationTimes {
         }
     }
 
-    /// Sets the `elapsed_to_all` durations, which start at the acknowledgement and include downtime and pauses.
+    /// Sets the `elapsed_to_all` durations, which start at the acknowledgement and include downtime and
+    /// pauses.
     #[must_use]
     pub fn with_elapsed(self, times: impl IntoIterator<Item = Option<Span>>) -> PropagationTimes {
         PropagationTimes { elapsed: Times::new("elapsed_to_all", times), ..self }
@@ -248,7 +258,8 @@ impl PropagationTimes {
         PropagationTimes { basis, ..self }
     }
 
-    /// Returns the quantiles of all three durations, and empty `idle_*` figures for the summary of the run to fill in.
+    /// Returns the quantiles of all three durations, and empty `idle_*` figures for the summary of the run to
+    /// fill in.
     pub fn metrics(&self) -> Vec<(&'static str, Metric)> {
         let mut metrics = Vec::new();
         let durations = [&self.since_ack, &self.since_request, &self.elapsed];
@@ -261,7 +272,8 @@ impl PropagationTimes {
         metrics
     }
 
-    /// Returns the "time to all" report line as `(label, text)`, or `None` if there are no writes. `noun` names a write, such as "add".
+    /// Returns the "time to all" report line as `(label, text)`, or `None` if there are no writes.
+    /// `noun` names a write, such as "add".
     pub fn row(&self, noun: &str) -> Option<(&'static str, String)> {
         let times = &self.since_ack;
         let values = format_count(times.count() as u64, noun);
@@ -279,7 +291,8 @@ impl PropagationTimes {
         (times.count() > 0).then_some((LABEL, text))
     }
 
-    /// Returns the "time to all" report line, followed by "elapsed to all" if including downtime changes the quantiles.
+    /// Returns the "time to all" report line, followed by "elapsed to all" if including downtime changes the
+    /// quantiles.
     pub fn rows(&self, noun: &str) -> Vec<(&'static str, String)> {
         let mut rows = Vec::from_iter(self.row(noun));
         let cells = format_quantiles(&self.elapsed);
@@ -290,7 +303,8 @@ impl PropagationTimes {
         rows
     }
 
-    /// Returns the durations for figures such as `time_to_all_within_2s`. Returns none if any duration is unknown.
+    /// Returns the durations for figures such as `time_to_all_within_2s`.
+    /// Returns none if any duration is unknown.
     pub fn times(self) -> Vec<Times> {
         let PropagationTimes { since_ack, since_request, elapsed, unknown_count, .. } = self;
         if unknown_count > 0 { Vec::new() } else { vec![since_ack, since_request, elapsed] }

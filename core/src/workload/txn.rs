@@ -1,8 +1,9 @@
-//! Transactions: clients read and write several keys in one step, and all transactions must fit into one order (Maelstrom's
-//! txn-list-append and txn-rw-register).
+//! Transactions: clients read and write several keys in one step, and all transactions must fit into one
+//! order (Maelstrom's txn-list-append and txn-rw-register).
 //!
-//! The two workloads differ in what a key holds, and in what a read of the key reveals about earlier writes: see [`step::Store`].
-//! The judge is our own, after Adya ("Weak Consistency", 1999) and Elle (Kingsbury and Alvaro, VLDB 2020). It knows no protocol.
+//! The two workloads differ in what a key holds, and in what a read of the key reveals about earlier writes:
+//! see [`step::Store`]. The judge is our own, after Adya ("Weak Consistency", 1999) and Elle (Kingsbury and
+//! Alvaro, VLDB 2020). It knows no protocol.
 
 use std::marker::PhantomData;
 
@@ -116,7 +117,8 @@ impl<S: Store> Workload for Txn<S> {
 
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<S>>> {
         let mut keys = TxnKeyPool::new(config);
-        // Even a read-only transaction counts as a write, so that its outcome after a timeout is unknown, as in Maelstrom.
+        // Even a read-only transaction counts as a write, so that its outcome after a timeout is unknown, as
+        // in Maelstrom.
         let draw_request =
             |stream: &mut _| (Request::Txn { txn: keys.draw_txn(stream) }, ReadOrWrite::Changes);
         config.load.draw(members, clients, key, draw_request)

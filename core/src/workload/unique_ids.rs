@@ -1,7 +1,8 @@
-//! Unique ids: clients request ids from any node, and no id may be handed out twice (Maelstrom's unique-ids workload).
+//! Unique ids: clients request ids from any node, and no id may be handed out twice (Maelstrom's unique-ids
+//! workload).
 //!
-//! The workload knows no protocol, and no order or format of ids: any JSON value is valid. There is no final read, because the
-//! responses contain everything that the judge needs.
+//! The workload knows no protocol, and no order or format of ids: any JSON value is valid.
+//! There is no final read, because the responses contain everything that the judge needs.
 
 use std::cmp::{Ordering, Reverse};
 
@@ -127,8 +128,8 @@ struct IdReceipt {
     received: HistoryIndex,
 }
 
-/// Returns each repeated id with its receipts, oldest receipt first. The most frequent id comes first; of equally frequent ids, the one
-/// that was repeated first.
+/// Returns each repeated id with its receipts, oldest receipt first.
+/// The most frequent id comes first; of equally frequent ids, the one that was repeated first.
 fn find_duplicates<'a>(
     receipts_by_id: &IndexMap<&'a Value, Vec<IdReceipt>>,
 ) -> Vec<(&'a Value, Vec<IdReceipt>)> {
@@ -160,7 +161,8 @@ fn id_range(receipts_by_id: &IndexMap<&Value, Vec<IdReceipt>>) -> (Option<(Value
     (Some((min.clone(), max.clone())), is_comparable)
 }
 
-/// Compares two ids like Clojure's `compare`, which Jepsen's checker uses. Returns `None` if that function throws an exception.
+/// Compares two ids like Clojure's `compare`, which Jepsen's checker uses.
+/// Returns `None` if that function throws an exception.
 fn compare_ids(a: &Json, b: &Json) -> Option<Ordering> {
     match (a, b) {
         (Json::Null, _) | (_, Json::Null) => Some(compare_types(a, b)),
@@ -221,8 +223,8 @@ mod tests {
         Value::parse(text).unwrap()
     }
 
-    /// Parses a history with one operation per line: "10ms n0 ok 12ms 7". "info 5.01s", "fail 12ms" or "open 10ms" can replace "ok
-    /// 12ms 7".
+    /// Parses a history with one operation per line: "10ms n0 ok 12ms 7".
+    /// "info 5.01s", "fail 12ms" or "open 10ms" can replace "ok 12ms 7".
     fn history(text: &str) -> Vec<EntryOf<UniqueIds>> {
         let lines = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
         let entry = |words: Vec<&str>| {

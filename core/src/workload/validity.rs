@@ -1,4 +1,5 @@
-//! Jepsen's three-valued `valid?` field of results, and the rule for the strict verdict that several judges share.
+//! Jepsen's three-valued `valid?` field of results, and the rule for the strict verdict that several judges
+//! share.
 
 use serde::Serialize;
 

@@ -1,4 +1,5 @@
-//! The abstract names of Unix sockets (unix(7)). The kernel gets a name that only this node has, and the program gets its own back.
+//! The abstract names of Unix sockets (unix(7)).
+//! The kernel gets a name that only this node has, and the program gets its own back.
 
 use nix::libc;
 

@@ -1,4 +1,5 @@
-//! Handles the system calls of a node with a simulated disk. Those with paths and those that write have modules of their own.
+//! Handles the system calls of a node with a simulated disk.
+//! Those with paths and those that write have modules of their own.
 //!
 //! The kernel carries out most calls, on real files. It never sees a sync.
 
@@ -42,7 +43,8 @@ pub struct Mount {
     /// For each process, the number of held copies at which its descriptors were last checked.
     checked_copies: IndexMap<i32, usize>,
     pub(super) open_files: open_files::OpenFiles,
-    /// The source files of Python that have been opened for reading, by the paths that the programs have used.
+    /// The source files of Python that have been opened for reading, by the paths that the programs have
+    /// used.
     pub(crate) python_sources: IndexSet<PathBuf>,
 }
 
@@ -128,7 +130,8 @@ impl Cursor {
     }
 }
 
-/// The next action of a thread, or `None` if its call is to be treated as without a disk. An error is one of the real file system.
+/// The next action of a thread, or `None` if its call is to be treated as without a disk.
+/// An error is one of the real file system.
 pub(super) type Handled = io::Result<Option<Action>>;
 
 /// Returns the link of /proc for a descriptor of a thread, or for its working directory if that is AT_FDCWD.
@@ -276,7 +279,8 @@ impl DiskCall<'_, '_> {
         self.begin_sync(target, &[&path], 0)
     }
 
-    /// Begins a sync of these real paths, and suspends the thread until it is over. If it succeeds, the call returns `result`.
+    /// Begins a sync of these real paths, and suspends the thread until it is over.
+    /// If it succeeds, the call returns `result`.
     fn begin_sync(&mut self, target: SyncTarget, paths: &[&Path], result: u64) -> Handled {
         let step = self.disk().begin_sync(target, paths)?;
         self.mount.syncs.push((self.caller.id, step));

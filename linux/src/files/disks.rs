@@ -1,7 +1,9 @@
-//! The simulated disks of traced programs (`--disk`): one private folder for each node, which a crash treats like a power loss.
+//! The simulated disks of traced programs (`--disk`): one private folder for each node, which a crash treats
+//! like a power loss.
 //!
-//! The files are real, so the kernel serves reads, writes, locks and memory maps. Next to them, `disk` keeps what a real disk would hold.
-//! Nothing here knows how long a sync takes or when a fault begins: the simulator decides that, as it does for Rust nodes.
+//! The files are real, so the kernel serves reads, writes, locks and memory maps. Next to them, `disk` keeps
+//! what a real disk would hold. Nothing here knows how long a sync takes or when a fault begins: the
+//! simulator decides that, as it does for Rust nodes.
 
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -59,7 +61,8 @@ const EXPLORED_STATES: u32 = 16;
 
 pub(crate) type SharedDisk = Arc<Mutex<Disk>>;
 
-/// A handle to the disks of one run. A disk is removed when the last handle and the last process that uses it are gone.
+/// A handle to the disks of one run.
+/// A disk is removed when the last handle and the last process that uses it are gone.
 #[derive(Clone, Debug)]
 pub struct Disks(Arc<Mutex<RunDisks>>);
 
@@ -138,7 +141,8 @@ impl Disks {
         lock(&self.0).options.private_paths != PrivatePaths::Usual
     }
 
-    /// Returns how many syncs the processes of a node have begun since the last call. The simulator must be told of each.
+    /// Returns how many syncs the processes of a node have begun since the last call.
+    /// The simulator must be told of each.
     pub fn take_new_syncs(&self, node: NodeId) -> usize {
         self.find(node).map_or(0, |disk| std::mem::take(&mut lock(&disk).syncs.new_count))
     }
@@ -170,7 +174,8 @@ impl Disks {
         }
     }
 
-    /// Sets the fault that fills the disk of a node, if any. One that is already set keeps the space that it has left.
+    /// Sets the fault that fills the disk of a node, if any.
+    /// One that is already set keeps the space that it has left.
     pub fn set_space_fault(&self, node: NodeId, fault: Option<SpaceFault>) {
         let Some(disk) = self.find(node) else { return };
         let present = &mut lock(&disk).space_fault;
@@ -212,7 +217,8 @@ impl Disks {
         (!losses.is_empty()).then_some(text)
     }
 
-    /// Returns the warnings that may explain a failure: of a full disk, and of a file that an earlier run has left.
+    /// Returns the warnings that may explain a failure: of a full disk, and of a file that an earlier run has
+    /// left.
     pub fn list_warnings(&self) -> [Option<String>; 2] {
         let disks = self.list();
         let full = disks.iter().find(|(_, disk)| lock(disk).was_full).map(|(node, _)| {

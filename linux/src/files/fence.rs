@@ -1,6 +1,7 @@
 //! A second fence around the machine's files (landlock(7)), in case the resolver lets a write through.
 //!
-//! It permits all that the resolver does, so a run is the same with and without it. It does not cover owners, permissions and times.
+//! It permits all that the resolver does, so a run is the same with and without it.
+//! It does not cover owners, permissions and times.
 
 use std::path::PathBuf;
 
@@ -15,9 +16,11 @@ const QUEUES: &str = "/dev/mqueue";
 /// The type of their file system (statfs(2)).
 const MQUEUE_MAGIC: FsWord = 0x1980_0202;
 
-/// Lets this process and its descendants write only to devices, to the kernel's files, and below these folders.
+/// Lets this process and its descendants write only to devices, to the kernel's files, and below these
+/// folders.
 ///
-/// Does nothing if the kernel has no Landlock, or only its first version, which forbids moving a file to another folder.
+/// Does nothing if the kernel has no Landlock, or only its first version, which forbids moving a file to
+/// another folder.
 pub fn limit_writes_to(folders: &[PathBuf]) {
     _ = restrict(folders);
 }

@@ -1,4 +1,5 @@
-//! The real machine as the nodes of one run share it: the files that they change, the sockets that they bind, and what they leave behind.
+//! The real machine as the nodes of one run share it: the files that they change, the sockets that they bind,
+//! and what they leave behind.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -74,7 +75,8 @@ impl SharedHost {
         ))
     }
 
-    /// Returns a warning if a node has written a file that still exists, unless the warning above is given or the user has listed it.
+    /// Returns a warning if a node has written a file that still exists, unless the warning above is given or
+    /// the user has listed it.
     pub fn describe_written_file(&self, disks: Option<&Disks>) -> Option<String> {
         if disks.is_some_and(Disks::is_all_private) {
             return None;

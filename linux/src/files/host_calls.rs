@@ -1,4 +1,5 @@
-//! Calls on the files of the real machine. The kernel carries them out, and the tracer records what they make or replaces a result.
+//! Calls on the files of the real machine.
+//! The kernel carries them out, and the tracer records what they make or replaces a result.
 
 use std::ffi::OsStr;
 use std::fs::Metadata;
@@ -32,7 +33,8 @@ const OWN_PATHS: [(&str, &str); 6] = [
     ("/dev/stderr", "fd/2"),
 ];
 
-/// If a path leads elsewhere in each process, returns the path by which this process reaches the file of that thread.
+/// If a path leads elsewhere in each process, returns the path by which this process reaches the file of that
+/// thread.
 pub(super) fn to_own_path(thread: i32, path: &Path) -> Option<PathBuf> {
     OWN_PATHS.iter().find_map(|(link, target)| {
         let rest = path.strip_prefix(link).ok()?;
@@ -270,7 +272,8 @@ fn write_record(memory: &Memory, address: u64, layout: StatLayout, record: FileR
     /// Number of words up to the end of the times, in both structures.
     const WORDS: usize = 16;
     let FileRecord { accessed, modified, changed, created, inode } = record;
-    // The index of the inode, and that of each time with its value. A time is a word of seconds and a word of nanoseconds.
+    // The index of the inode, and that of each time with its value.
+    // A time is a word of seconds and a word of nanoseconds.
     let (inode_index, times) = match layout {
         StatLayout::Stat => (1, vec![(9, accessed), (11, modified), (13, changed)]),
         StatLayout::Statx => (4, vec![(8, accessed), (10, created), (12, changed), (14, modified)]),

@@ -1,4 +1,5 @@
-//! The calls that read and set the host name and the domain name of a node. Those that set one never reach the real kernel.
+//! The calls that read and set the host name and the domain name of a node.
+//! Those that set one never reach the real kernel.
 
 use std::mem::offset_of;
 

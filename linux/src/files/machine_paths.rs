@@ -1,4 +1,5 @@
-//! Calls whose path leads to the configuration of the machine. A node reads [its own](StandIns), and cannot change the real one.
+//! Calls whose path leads to the configuration of the machine.
+//! A node reads [its own](StandIns), and cannot change the real one.
 
 use std::os::unix::ffi::OsStringExt as _;
 use std::path::{Component, Path, PathBuf};
@@ -12,7 +13,8 @@ use crate::scheduler::caller::Caller;
 use crate::scheduler::queues::{Action, fail};
 use crate::table::{CallPath, PathCall};
 
-/// Handles the call of a node without a disk if its path leads to a stand-in. Such a node has no resolver, so links are not followed.
+/// Handles the call of a node without a disk if its path leads to a stand-in.
+/// Such a node has no resolver, so links are not followed.
 pub(super) fn redirect_by_name(
     caller: &mut Caller<'_>,
     stand_ins: &mut StandIns,
@@ -73,9 +75,11 @@ pub(super) fn use_stand_in(
     }
 }
 
-/// Keeps a call from changing a setting of the real kernel. `path` has no links. Returns `None` for all other calls.
+/// Keeps a call from changing a setting of the real kernel. `path` has no links.
+/// Returns `None` for all other calls.
 ///
-/// Start scripts tune the kernel, and may stop if that fails. So root's write to a file that exists succeeds, without an effect.
+/// Start scripts tune the kernel, and may stop if that fails.
+/// So root's write to a file that exists succeeds, without an effect.
 pub(super) fn guard_setting(
     caller: &mut Caller<'_>,
     usage: PathCall,

@@ -1,4 +1,5 @@
-//! Finds and creates System V objects (sysvipc(7)) and POSIX message queues. They are real, and are removed at the end of the run.
+//! Finds and creates System V objects (sysvipc(7)) and POSIX message queues.
+//! They are real, and are removed at the end of the run.
 
 use nix::libc::{self, IPC_CREAT, IPC_PRIVATE};
 
@@ -45,7 +46,8 @@ pub(super) fn get_shared(
     created.err().unwrap_or(Action::Continue)
 }
 
-/// Lets a node with a disk remove or give away only its own objects. It can list the ids of all others, as `ipcrm --all` does.
+/// Lets a node with a disk remove or give away only its own objects.
+/// It can list the ids of all others, as `ipcrm --all` does.
 pub(super) fn change_private(disk: &SharedDisk, kind: IpcKind, id: i32) -> Action {
     if lock(disk).ipc_objects.has_object(kind, IPC_PRIVATE, id) {
         Action::Continue

@@ -46,7 +46,8 @@ pub(super) fn read_path(caller: &Caller<'_>, argument: CallPath) -> Option<Strin
     String::from_utf8(caller.memory().read_string(argument.address)?).ok()
 }
 
-/// Returns the call with real ids in its path, and that path, which is on the thread's stack. Returns `None` if the path has no ids.
+/// Returns the call with real ids in its path, and that path, which is on the thread's stack.
+/// Returns `None` if the path has no ids.
 pub(super) fn with_real_path(
     caller: &Caller<'_>,
     argument: CallPath,

@@ -1,7 +1,9 @@
-//! Decides which Unix sockets a node with a disk or with simulated sockets may reach: only those that a process of its run has bound.
+//! Decides which Unix sockets a node with a disk or with simulated sockets may reach: only those that a
+//! process of its run has bound.
 //!
-//! All others belong to services of the machine, such as its database, or nscd, which would query real DNS. The rule is the same for each
-//! call that takes an address. An abstract name must have been bound by the same node.
+//! All others belong to services of the machine, such as its database, or nscd, which would query real DNS.
+//! The rule is the same for each call that takes an address. An abstract name must have been bound by the
+//! same node.
 
 use std::fs::{self, Metadata};
 use std::io;
@@ -31,7 +33,8 @@ pub(super) const FAMILY: [u8; 2] = (libc::AF_UNIX as u16).to_le_bytes();
 /// Maximum number of messages in one sendmmsg(2), as in Linux.
 const MAX_MESSAGES: u64 = 1_024;
 
-/// Maximum number of addresses of one sendmmsg(2) that are replaced, on the thread's stack. The call then sends fewer messages.
+/// Maximum number of addresses of one sendmmsg(2) that are replaced, on the thread's stack.
+/// The call then sends fewer messages.
 const MAX_REPLACED_ADDRESSES: usize = 16;
 
 /// The name in a `struct sockaddr_un`.
@@ -51,7 +54,8 @@ struct SocketGuard<'a, 'b> {
     caller: &'a mut Caller<'b>,
 }
 
-/// Refuses, answers or carries out a call with the address of a Unix socket. Returns `None` if the call may go on as it is.
+/// Refuses, answers or carries out a call with the address of a Unix socket.
+/// Returns `None` if the call may go on as it is.
 pub(crate) fn guard(files: &mut NodeFiles, caller: &mut Caller<'_>, request: SocketCall) -> Option<Action> {
     let mut guard = SocketGuard { files, caller };
     let result = match request {
@@ -70,7 +74,8 @@ pub(crate) fn guard(files: &mut NodeFiles, caller: &mut Caller<'_>, request: Soc
     result.unwrap_or_else(|errno| Some(fail(errno)))
 }
 
-/// Checks a destination outside the disk. A socket that is not the run's behaves like one whose server has ended.
+/// Checks a destination outside the disk.
+/// A socket that is not the run's behaves like one whose server has ended.
 pub(super) fn check_socket_of_machine(
     host: &SharedHost,
     notes: &mut Notes,
@@ -157,7 +162,8 @@ impl<'b> SocketGuard<'_, 'b> {
         }))
     }
 
-    /// Handles a call with `count` message headers. As in Linux, it ends before the first message that cannot be sent.
+    /// Handles a call with `count` message headers.
+    /// As in Linux, it ends before the first message that cannot be sent.
     fn send_messages(&mut self, headers: u64, count: u64) -> Result<Option<Action>, Errno> {
         let (mut call, mut replaced) = (self.caller.call, Vec::new());
         for index in 0..count.min(MAX_MESSAGES) {

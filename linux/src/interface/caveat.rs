@@ -14,7 +14,8 @@ pub enum Caveat {
 }
 
 impl Caveat {
-    /// Returns the warning without its subject, such as "is stopped at every system call". The caller prepends the node's name.
+    /// Returns the warning without its subject, such as "is stopped at every system call".
+    /// The caller prepends the node's name.
     pub fn describe(self) -> &'static str {
         match self {
             Caveat::NoSeccomp => {
@@ -55,7 +56,8 @@ impl Caveat {
         matches!(self, Caveat::NoSeccomp | Caveat::RandomAddresses)
     }
 
-    /// Returns whether the caveat is usually harmless, and is therefore omitted from the reports of passing runs.
+    /// Returns whether the caveat is usually harmless, and is therefore omitted from the reports of passing
+    /// runs.
     pub fn is_minor(self) -> bool {
         matches!(self, Caveat::Oversleeps | Caveat::InheritedVariables)
     }

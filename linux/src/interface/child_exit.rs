@@ -14,8 +14,9 @@ pub struct ChildExit {
 }
 
 impl ChildExit {
-    /// Returns whether this end is to be added to a list, and makes room for it. A list has different failures, and the last success: of
-    /// the children that succeed, the last is the likeliest to be a server.
+    /// Returns whether this end is to be added to a list, and makes room for it. A list has different
+    /// failures, and the last success: of the children that succeed, the last is the likeliest to be a
+    /// server.
     pub fn make_room_in<T>(&self, list: &mut Vec<T>, exit_of: impl Fn(&T) -> &ChildExit) -> bool {
         list.retain(|entry| !(self.status.success() && exit_of(entry).status.success()));
         list.len() < MAX_CHILD_EXITS && list.iter().all(|entry| exit_of(entry) != self)

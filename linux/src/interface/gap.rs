@@ -29,7 +29,8 @@ impl fmt::Display for Gap {
     }
 }
 
-/// Returns one warning for all gaps of a run, or `None` if there are none. Each gap comes with the first node that met it.
+/// Returns one warning for all gaps of a run, or `None` if there are none.
+/// Each gap comes with the first node that met it.
 pub fn describe_gaps(gaps: &[(NodeId, Gap)]) -> Option<String> {
     let (first_node, _) = gaps.first()?;
     let is_one_node = gaps.iter().all(|(node, _)| node == first_node);

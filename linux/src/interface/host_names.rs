@@ -2,7 +2,8 @@
 
 use rumormill_node::base::id::NodeId;
 
-/// The names of nodes. A node may have several, and the first is its host name. Its id, such as "n3", always leads to it, too.
+/// The names of nodes. A node may have several, and the first is its host name.
+/// Its id, such as "n3", always leads to it, too.
 #[derive(Clone, Debug, Default)]
 pub struct HostNames(Vec<(NodeId, String)>);
 

@@ -6,10 +6,12 @@ use rumormill_node::base::date::Date;
 use rumormill_node::base::id::NodeId;
 use rumormill_node::base::rng::Key;
 
-/// The id of the host of the first client program. It gives the address 10.128.0.1, and exceeds the id of every traced node.
+/// The id of the host of the first client program.
+/// It gives the address 10.128.0.1, and exceeds the id of every traced node.
 pub const FIRST_CLIENT_HOST: u32 = 1 << 15;
 
-/// A node's process from its start to its next crash. These fields determine the random numbers and the clocks that the process sees.
+/// A node's process from its start to its next crash.
+/// These fields determine the random numbers and the clocks that the process sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Incarnation {
     pub seed: u64,

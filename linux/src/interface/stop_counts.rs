@@ -1,4 +1,5 @@
-//! Counts the ptrace stops of all traced programs, for benchmarks and tests. Nothing in a run depends on the counts.
+//! Counts the ptrace stops of all traced programs, for benchmarks and tests.
+//! Nothing in a run depends on the counts.
 
 use std::sync::atomic::AtomicU64;
 

@@ -11,7 +11,8 @@ use crate::system::lock;
 
 /// A handle to the nodes of a run, and to the hosts of its clients that have started.
 ///
-/// As with a switch that does not follow IGMP, each host gets every datagram to a group, and drops it unless it is a member.
+/// As with a switch that does not follow IGMP, each host gets every datagram to a group, and drops it unless
+/// it is a member.
 #[derive(Clone, Debug, Default)]
 pub struct Subnet(Arc<Mutex<Hosts>>);
 
@@ -65,7 +66,8 @@ impl Subnet {
         }
     }
 
-    /// Notes a datagram. If its receiver has looked its sender up, it may be a reply, which needs no configuration.
+    /// Notes a datagram.
+    /// If its receiver has looked its sender up, it may be a reply, which needs no configuration.
     pub fn note_datagram(&self, from: NodeId, to: NodeId) {
         let may_be_reply = lock(&self.0).lookups.contains(&(to, from));
         if !may_be_reply {

@@ -1,4 +1,5 @@
-//! What the threads of a node wait for. Whether a wait is a hang depends on the requests of a run, which this module does not know.
+//! What the threads of a node wait for.
+//! Whether a wait is a hang depends on the requests of a run, which this module does not know.
 
 use std::net::SocketAddr;
 
@@ -37,7 +38,8 @@ pub enum Place {
 /// What a waiter waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Blocker {
-    /// A mutex of the C library, with the name of its variable, and the thread that holds it unless that has ended.
+    /// A mutex of the C library, with the name of its variable, and the thread that holds it unless that has
+    /// ended.
     Mutex {
         name: Option<String>,
         holder: Option<u32>,

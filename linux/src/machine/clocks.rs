@@ -1,10 +1,12 @@
-//! The virtual clocks of a process. Programs read them without a system call, through the [patched vDSO](vdso).
+//! The virtual clocks of a process.
+//! Programs read them without a system call, through the [patched vDSO](vdso).
 //!
-//! Computing takes no time, because a run must not depend on the speed of the machine. Each read of a clock takes
-//! [`NANOS_PER_CLOCK_READ`], so that a loop that waits for the clock ends.
+//! Computing takes no time, because a run must not depend on the speed of the machine.
+//! Each read of a clock takes [`NANOS_PER_CLOCK_READ`], so that a loop that waits for the clock ends.
 //!
-//! The plain version reads the counter of each process and writes its table whenever time advances. But most processes of a node sleep
-//! through most steps. So changes are written only before a process runs, and its counter is read only after it has run.
+//! The plain version reads the counter of each process and writes its table whenever time advances. But most
+//! processes of a node sleep through most steps. So changes are written only before a process runs, and its
+//! counter is read only after it has run.
 
 use std::io;
 
@@ -19,14 +21,16 @@ mod vdso;
 /// Unit of times(2) and of the times in /proc, in nanoseconds.
 pub(crate) const NANOS_PER_TICK: u64 = 10_000_000;
 
-/// CLOCK_MONOTONIC at the start of a run, in nanoseconds: about three years. After a power loss it begins at zero.
+/// CLOCK_MONOTONIC at the start of a run, in nanoseconds: about three years.
+/// After a power loss it begins at zero.
 pub(super) const FIRST_UPTIME_NANOS: i64 = 100_000_000 * NANOS_PER_SECOND.cast_signed();
 
-/// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
+/// Virtual nanoseconds that each clock read takes.
+/// This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
 const NANOS_PER_CLOCK_READ: u32 = 2_000;
 
-/// Maximum number of clock reads between two calls of `advance_to`. Each read advances the clock, so the thread then sleeps until
-/// the node's time has caught up.
+/// Maximum number of clock reads between two calls of `advance_to`.
+/// Each read advances the clock, so the thread then sleeps until the node's time has caught up.
 const MAX_READS_AHEAD: u32 = 1_000;
 
 /// The clocks of a process.
@@ -34,14 +38,17 @@ const MAX_READS_AHEAD: u32 = 1_000;
 pub(crate) struct VdsoClock {
     /// Address of the readings from which the patched functions count.
     table_address: u64,
-    /// Address of the counter of clock reads since the last `advance_to`: the top eight bytes of the stack, which are otherwise unused.
+    /// Address of the counter of clock reads since the last `advance_to`: the top eight bytes of the stack,
+    /// which are otherwise unused.
     read_counter_address: u64,
     start_date: Date,
-    /// Offset of this node's clocks in nanoseconds. It differs between nodes, because some programs seed their random numbers with the time.
+    /// Offset of this node's clocks in nanoseconds.
+    /// It differs between nodes, because some programs seed their random numbers with the time.
     skew_nanos: u64,
     /// What the monotonic clock shows at virtual time 0, without that offset.
     uptime_at_zero: i64,
-    /// How far the wall clock has moved against the monotonic clock. While this is unknown, each read of it is a system call.
+    /// How far the wall clock has moved against the monotonic clock.
+    /// While this is unknown, each read of it is a system call.
     wall_offset_nanos: Option<i64>,
     wall_reads: WallReads,
     /// The virtual time of the last `advance_to`, in nanoseconds.
@@ -67,7 +74,8 @@ impl VdsoClock {
     /// Patches the time functions in the vDSO of a process.
     ///
     /// # Errors
-    /// If the memory of the process cannot be accessed, or its functions that read the clock cannot be patched.
+    /// If the memory of the process cannot be accessed, or its functions that read the clock cannot be
+    /// patched.
     pub(crate) fn install(
         pid: i32,
         memory: &Memory,
@@ -111,7 +119,8 @@ impl VdsoClock {
         })
     }
 
-    /// Advances the clock to `now` (nanoseconds), and resets the counter of clock reads. Those may have taken the clock further already.
+    /// Advances the clock to `now` (nanoseconds), and resets the counter of clock reads.
+    /// Those may have taken the clock further already.
     pub(crate) fn advance_to(&mut self, memory: &Memory, now: u64) {
         self.charge_for_vdso_reads(memory);
         (self.set_at, self.cpu_nanos_at_set) = (now.max(self.now()), self.read(ClockKind::Cpu));
@@ -119,7 +128,8 @@ impl VdsoClock {
         self.is_table_outdated = true;
     }
 
-    /// Like `advance_to`, but reads and writes at once. Processes that share their memory also share the table and the counter.
+    /// Like `advance_to`, but reads and writes at once.
+    /// Processes that share their memory also share the table and the counter.
     pub(crate) fn advance_in_shared_memory(&mut self, memory: &Memory, now: u64) {
         self.prepare_run(memory);
         self.advance_to(memory, now);
@@ -162,12 +172,14 @@ impl VdsoClock {
         }
     }
 
-    /// Returns the time until which a thread must sleep, if the process has read the clock [`MAX_READS_AHEAD`] times since it was set.
+    /// Returns the time until which a thread must sleep, if the process has read the clock
+    /// [`MAX_READS_AHEAD`] times since it was set.
     pub(crate) fn throttle_deadline(&self) -> Option<u64> {
         (self.charged_reads >= MAX_READS_AHEAD.into()).then_some(self.now())
     }
 
-    /// Advances the clock by [`NANOS_PER_CLOCK_READ`] for each read through the vDSO that has not been charged yet.
+    /// Advances the clock by [`NANOS_PER_CLOCK_READ`] for each read through the vDSO that has not been
+    /// charged yet.
     pub(crate) fn charge_for_vdso_reads(&mut self, memory: &Memory) {
         if !std::mem::take(&mut self.has_run) {
             return;
@@ -180,7 +192,8 @@ impl VdsoClock {
         self.charged_reads = reads;
     }
 
-    /// Counts a clock read that the tracer emulates (a system call or RDTSC), and charges it together with the vDSO reads.
+    /// Counts a clock read that the tracer emulates (a system call or RDTSC), and charges it together with
+    /// the vDSO reads.
     pub(crate) fn charge_for_emulated_read(&mut self, memory: &Memory) {
         self.charge_for_vdso_reads(memory);
         self.charged_reads += 1;
@@ -188,8 +201,8 @@ impl VdsoClock {
         _ = memory.write(self.read_counter_address, &self.charged_reads.to_le_bytes());
     }
 
-    /// Moves `elapsed` nanoseconds from the virtual time into the skew, so that the process's clocks show the same as before.
-    /// The clock must have been set to `elapsed` or later.
+    /// Moves `elapsed` nanoseconds from the virtual time into the skew, so that the process's clocks show the
+    /// same as before. The clock must have been set to `elapsed` or later.
     pub(crate) fn rebase(&mut self, elapsed: u64) {
         self.skew_nanos += elapsed;
         self.set_at -= elapsed;

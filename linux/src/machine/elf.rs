@@ -23,13 +23,15 @@ impl ElfImage {
         FileHeader64::<LE>::parse(&*self.0).ok()?.program_headers(LE, &*self.0).ok()
     }
 
-    /// Returns the number of bytes that the loaded library spans, with its variables. The image need only contain the headers.
+    /// Returns the number of bytes that the loaded library spans, with its variables.
+    /// The image need only contain the headers.
     pub(crate) fn loaded_size(&self) -> Option<u64> {
         let last = self.segments()?.iter().rfind(|segment| segment.p_type(LE) == PT_LOAD)?;
         last.p_vaddr(LE).checked_add(last.p_memsz(LE))
     }
 
-    /// Returns the bytes of an exported function, without a leading `endbr64`. It uses no section headers, which a library may lack.
+    /// Returns the bytes of an exported function, without a leading `endbr64`.
+    /// It uses no section headers, which a library may lack.
     pub(crate) fn find_function(&self, name: &str) -> Option<PatchSite> {
         let (image, segments) = (&*self.0, self.segments()?);
         // Addresses in the library are relative to its preferred load address.

@@ -1,7 +1,8 @@
-//! The names of a process's open files, by which the tracer recognises simulated sockets and special files at every read.
+//! The names of a process's open files, by which the tracer recognises simulated sockets and special files at
+//! every read.
 //!
-//! The plain version reads a link in /proc each time. The name of a socket or a pipe never changes, so it is kept until the descriptor is
-//! closed. The name of any other file changes when the file is renamed.
+//! The plain version reads a link in /proc each time. The name of a socket or a pipe never changes, so it is
+//! kept until the descriptor is closed. The name of any other file changes when the file is renamed.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

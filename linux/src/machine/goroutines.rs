@@ -1,6 +1,8 @@
-//! Reads the parked goroutines from the memory of a Go program. They make no system call, so nothing else shows what they wait for.
+//! Reads the parked goroutines from the memory of a Go program.
+//! They make no system call, so nothing else shows what they wait for.
 //!
-//! This needs the symbols of the executable. It relies on the first fields of `runtime.g` and on frame pointers, and finds nothing if they differ.
+//! This needs the symbols of the executable.
+//! It relies on the first fields of `runtime.g` and on frame pointers, and finds nothing if they differ.
 
 use super::symbols::Symbols;
 use crate::ptrace::memory::Memory;

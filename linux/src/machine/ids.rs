@@ -1,7 +1,8 @@
-//! The ids of a node's threads and processes. The program sees only virtual ids, which are the same in every run; the kernel sees only
-//! real ones.
+//! The ids of a node's threads and processes.
+//! The program sees only virtual ids, which are the same in every run; the kernel sees only real ones.
 //!
-//! Process groups and sessions have the id of their first process, as in Linux. This module does not know which calls carry ids.
+//! Process groups and sessions have the id of their first process, as in Linux.
+//! This module does not know which calls carry ids.
 
 use rumormill_node::base::hash::IndexMap;
 use rustix::process::{Pid, getpgid};
@@ -9,7 +10,8 @@ use rustix::process::{Pid, getpgid};
 use crate::Incarnation;
 use crate::system::proc::read_proc;
 
-/// The id of the first process of n0. Programs rely on how it continues: the low 10 bits count the restarts of a node.
+/// The id of the first process of n0.
+/// Programs rely on how it continues: the low 10 bits count the restarts of a node.
 const FIRST_ROOT_ID: i32 = 1 << 23;
 
 /// Number of ids that the first process of a node has in turn, one for each start.
@@ -24,15 +26,19 @@ pub(crate) const LAUNCHER: i32 = 4_999_999;
 /// The parent of a process whose parent has ended.
 pub(crate) const INIT: i32 = 1;
 
-/// An id that no process has. The kernel gets it in place of an unknown id, and answers with the error that fits the call.
+/// An id that no process has.
+/// The kernel gets it in place of an unknown id, and answers with the error that fits the call.
 ///
-/// It is the lowest virtual id, and exceeds every real id (PID_MAX_LIMIT is 2^22), so a virtual id never names a process of the machine.
+/// It is the lowest virtual id, and exceeds every real id (PID_MAX_LIMIT is 2^22), so a virtual id never
+/// names a process of the machine.
 pub(crate) const NO_SUCH_ID: i32 = LAUNCHER - 1;
 
-/// Number of ids of a node, after which they are used again. It is prime, so that the low digits and bits differ between nodes, too.
+/// Number of ids of a node, after which they are used again.
+/// It is prime, so that the low digits and bits differ between nodes, too.
 const IDS_PER_NODE: i32 = 100_003;
 
-/// Number of nodes with ids of their own. It keeps ids below 2^28, because the id of a CPU clock contains one.
+/// Number of nodes with ids of their own.
+/// It keeps ids below 2^28, because the id of a CPU clock contains one.
 const NODE_RANGES: u32 = 2_500;
 
 /// Distance between the first ids of two starts of a node.
@@ -70,7 +76,8 @@ impl Ids {
         ids
     }
 
-    /// Gives a new thread of `process` the next free id, and returns that id. A new process is its own main thread.
+    /// Gives a new thread of `process` the next free id, and returns that id.
+    /// A new process is its own main thread.
     pub(crate) fn add(&mut self, thread: i32, process: i32) -> i32 {
         self.forget(thread);
         let id = loop {
@@ -127,7 +134,8 @@ impl Ids {
         self.process_by_thread.get(&thread).copied()
     }
 
-    /// Returns the real id of a thread or process, or [`NO_SUCH_ID`]. The kernel may reuse the id of a process once that is reaped.
+    /// Returns the real id of a thread or process, or [`NO_SUCH_ID`].
+    /// The kernel may reuse the id of a process once that is reaped.
     pub(crate) fn to_real(&self, id: i32) -> i32 {
         self.real_by_virtual.get(&id).copied().filter(|real| self.exists(*real)).unwrap_or(NO_SUCH_ID)
     }
@@ -140,15 +148,18 @@ impl Ids {
         if has_member { group } else { NO_SUCH_ID }
     }
 
-    /// Returns whether a real id names a thread of the node, or a process of the node that its parent has yet to reap.
+    /// Returns whether a real id names a thread of the node, or a process of the node that its parent has yet
+    /// to reap.
     pub(crate) fn exists(&self, real: i32) -> bool {
         let is_child = || parent_of(real).is_some_and(|parent| self.process_by_thread.contains_key(&parent));
         self.process_by_thread.contains_key(&real) || (self.virtual_by_real.contains_key(&real) && is_child())
     }
 
-    /// Returns the virtual id for an id from the kernel. It is 0 for a process outside the node, as in a pid namespace.
+    /// Returns the virtual id for an id from the kernel.
+    /// It is 0 for a process outside the node, as in a pid namespace.
     ///
-    /// A negative id names a group. An id that is virtual already stays: the kernel passes some on unchecked, as from sigqueue(3).
+    /// A negative id names a group.
+    /// An id that is virtual already stays: the kernel passes some on unchecked, as from sigqueue(3).
     pub(crate) fn to_virtual(&self, real: i32) -> i32 {
         match real {
             -1 | 0 | NO_SUCH_ID.. => real,

@@ -8,7 +8,8 @@ use crate::table::NameKind;
 /// The controllers of the one control group that all processes of a node are in.
 pub(crate) const CONTROLLERS: [&str; 5] = ["cpuset", "cpu", "io", "memory", "pids"];
 
-/// The source, the folder and the type of each mount of a node whose paths are all private. The last is that of every node.
+/// The source, the folder and the type of each mount of a node whose paths are all private.
+/// The last is that of every node.
 const MOUNTS: [[&str; 3]; 9] = [
     ["/dev/root", "/", "ext4"],
     ["/dev/root", "/simdisk", "ext4"],
@@ -94,7 +95,8 @@ impl KernelFile {
     }
 }
 
-/// Returns the text of /proc/cpuinfo. Only the flags are real, because programs choose their instructions by them.
+/// Returns the text of /proc/cpuinfo.
+/// Only the flags are real, because programs choose their instructions by them.
 fn describe_processors(count: u32) -> String {
     let real = read_proc("cpuinfo");
     let flags = find_field(&real, "flags\t\t:").unwrap_or_default();

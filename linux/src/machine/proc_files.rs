@@ -1,7 +1,8 @@
-//! The ids in /proc (proc(5)): in paths, in the lists of processes and threads, and in the files that describe them.
+//! The ids in /proc (proc(5)): in paths, in the lists of processes and threads, and in the files that
+//! describe them.
 //!
-//! A node sees only its own processes there, as in a pid namespace. /proc/1 stays, because programs find out from it whether they run in a
-//! container.
+//! A node sees only its own processes there, as in a pid namespace.
+//! /proc/1 stays, because programs find out from it whether they run in a container.
 
 use std::fmt::Write as _;
 
@@ -10,7 +11,8 @@ use crate::machine::ids::{INIT, Ids};
 use crate::machine::kernel_files::{KernelFile, Reader};
 use crate::machine::resources::{self, Times, UsageFile};
 
-/// Returns `path` with real ids in place of virtual ones, or `None` if it has none. `folder` returns where a relative path begins.
+/// Returns `path` with real ids in place of virtual ones, or `None` if it has none.
+/// `folder` returns where a relative path begins.
 pub(crate) fn to_real_path(path: &str, folder: impl FnOnce() -> Option<String>, ids: &Ids) -> Option<String> {
     let parse_id = |name: &str| name.bytes().all(|byte| byte.is_ascii_digit()).then(|| name.parse().ok())?;
     let mut names: Vec<String> = path.split('/').map(str::to_owned).collect();
@@ -66,7 +68,8 @@ impl ProcFile {
         }
     }
 
-    /// Returns the content as the program sees it. `state_of` returns the state of a thread, or `None` if it has ended.
+    /// Returns the content as the program sees it.
+    /// `state_of` returns the state of a thread, or `None` if it has ended.
     pub(crate) fn read(
         self,
         path: &str,
@@ -112,7 +115,8 @@ impl ThreadState {
     }
 }
 
-/// Translates `pid (name) state ppid pgrp session ...` (proc_pid_stat(5)). The name may contain any character.
+/// Translates `pid (name) state ppid pgrp session ...` (proc_pid_stat(5)).
+/// The name may contain any character.
 fn translate_stat(
     text: &str,
     thread: i32,
@@ -154,7 +158,8 @@ fn translate_status(
             "Pid" | "Tgid" | "Ngid" | "NSpid" | "NStgid" | "NSpgid" => ids.to_virtual(id).to_string(),
             "PPid" => ids.to_virtual_parent(ids.process_of(thread).unwrap_or(thread), id).to_string(),
             "NSsid" => ids.to_virtual_session(id).to_string(),
-            // Programs use it to tell runs apart that are made side by side. Its width is fixed, so that it changes no other program's run.
+            // Programs use it to tell runs apart that are made side by side.
+            // Its width is fixed, so that it changes no other program's run.
             "TracerPid" => format!("{value:>7}"),
             _ => resources::status_field(key, machine).unwrap_or_else(|| value.to_owned()),
         };
@@ -166,7 +171,8 @@ fn translate_status(
 /// Offset of `d_reclen` in `struct linux_dirent64`, after the inode and the position of the next entry.
 const ENTRY_LENGTH_OFFSET: usize = 16;
 
-/// Returns the entries of a folder in the format of getdents64(2): other names first, then the node's ids in ascending order.
+/// Returns the entries of a folder in the format of getdents64(2): other names first, then the node's ids in
+/// ascending order.
 fn list_folder(path: &str, ids: &Ids) -> Option<Vec<u8>> {
     const DT_UNKNOWN: u8 = 0;
     const DT_DIR: u8 = 4;

@@ -46,31 +46,38 @@ pub(crate) struct Process {
     pub(crate) machine: Arc<MachineOptions>,
     pub(crate) memory: Memory,
     pub(crate) file_names: FileNames,
-    /// The real folder that chroot(2) has made the root of a process with a disk. The kernel does not know of it.
+    /// The real folder that chroot(2) has made the root of a process with a disk.
+    /// The kernel does not know of it.
     pub(crate) root: Option<PathBuf>,
     pub(crate) clock: VdsoClock,
     pub(crate) timers: KernelTimers,
     pub(super) rng: Stream,
-    /// The stream for AT_RANDOM, and for random bytes that the C library keeps in its own variables, such as the key of its allocator.
-    /// It does not depend on the seed, except in Go, which seeds its runtime from AT_RANDOM.
+    /// The stream for AT_RANDOM, and for random bytes that the C library keeps in its own variables, such as
+    /// the key of its allocator. It does not depend on the seed, except in Go, which seeds its runtime from
+    /// AT_RANDOM.
     pub(super) libc_rng: Stream,
     /// Start and end of the C library in memory, if it is a shared library.
     pub(super) libc_image: (u64, u64),
-    /// Python's random number generators. Tracked only in a template: a started process that is forked once for each seed.
+    /// Python's random number generators.
+    /// Tracked only in a template: a started process that is forked once for each seed.
     pub(crate) generators: Option<Generators>,
     pub(crate) is_go: bool,
     /// Whether the process uses the memory of its parent, as after vfork(2).
     pub(crate) shares_memory: bool,
-    /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
+    /// Whether the program is Ruby and has not yet requested random bytes.
+    /// Ruby's first request is for its hash salt.
     pub(super) awaits_ruby_salt: bool,
-    /// The signals that the process has sent to itself, and that the tracer has directed to its main thread. One bit for each.
+    /// The signals that the process has sent to itself, and that the tracer has directed to its main thread.
+    /// One bit for each.
     pub(crate) redirected_signals: u64,
 }
 
-/// Width of the range from which a node's clock offset is drawn, in nanoseconds. Each node has a range of its own, so no two clocks agree.
+/// Width of the range from which a node's clock offset is drawn, in nanoseconds.
+/// Each node has a range of its own, so no two clocks agree.
 const CLOCK_OFFSET_RANGE_NANOS: u64 = 40_000;
 
-/// Nanoseconds added to every wait, like Linux's default timer slack (prctl(2)). So even a sleep of length 0 advances virtual time.
+/// Nanoseconds added to every wait, like Linux's default timer slack (prctl(2)).
+/// So even a sleep of length 0 advances virtual time.
 const TIMER_SLACK_NANOS: u64 = 50_000;
 
 /// Subkey of the random stream for the C library and the kernel.
@@ -78,7 +85,8 @@ const LIBC_STREAM: u64 = 1;
 /// Subkey of the random streams of child processes.
 const CHILD_STREAM: u64 = 3;
 
-/// Key in the auxiliary vector for the address of 16 random bytes, which the kernel gives every program (AT_RANDOM).
+/// Key in the auxiliary vector for the address of 16 random bytes, which the kernel gives every program
+/// (AT_RANDOM).
 const AT_RANDOM: u64 = 25;
 
 impl Process {
@@ -92,7 +100,8 @@ impl Process {
             + u64::from(incarnation.node.0 % FIRST_CLIENT_HOST) * CLOCK_OFFSET_RANGE_NANOS;
         let memory = Memory::open(pid)?;
         let mut clock = VdsoClock::install(pid, &memory, incarnation.start_date, offset)?;
-        // The time of a restart differs between runs. So its template stops at the system call with which it reads the wall clock.
+        // The time of a restart differs between runs.
+        // So its template stops at the system call with which it reads the wall clock.
         if incarnation.restart_count == 0 {
             clock.set_wall_offset(0);
         }
@@ -193,7 +202,8 @@ impl Process {
         Injection::begin(tracee, self.find_syscall_instruction()?)
     }
 
-    /// Gives the default action to each signal that a process, which is stopped after exec, has inherited as ignored.
+    /// Gives the default action to each signal that a process, which is stopped after exec, has inherited as
+    /// ignored.
     pub(crate) fn reset_signals_after_exec(&self) -> io::Result<()> {
         let ignored = Signals::read(self.pid).list_explicitly_ignored();
         if ignored.is_empty() {
@@ -275,7 +285,8 @@ impl Process {
         std::fs::read_link(format!("/proc/{}/cwd", self.pid)).ok()?.into_os_string().into_string().ok()
     }
 
-    /// Returns the address of a `syscall` instruction, with which calls can be injected wherever a thread is stopped.
+    /// Returns the address of a `syscall` instruction, with which calls can be injected wherever a thread is
+    /// stopped.
     pub(crate) fn find_syscall_instruction(&self) -> io::Result<u64> {
         let mappings = read_mappings(self.pid)?;
         let vdso = mappings.iter().find(|mapping| mapping.name == "[vdso]").ok_or(io::ErrorKind::NotFound)?;
@@ -283,8 +294,8 @@ impl Process {
         Ok(vdso.start + memchr::memmem::find(&code, b"\x0f\x05").ok_or(io::ErrorKind::NotFound)? as u64)
     }
 
-    /// Handles an mmap(2) call that has mapped code at `address`. Notes where the C library is, and patches `std::random_device` of
-    /// libstdc++ to call getrandom(2) instead of RDRAND.
+    /// Handles an mmap(2) call that has mapped code at `address`. Notes where the C library is, and patches
+    /// `std::random_device` of libstdc++ to call getrandom(2) instead of RDRAND.
     pub(crate) fn on_code_mapped(&mut self, call: &Syscall, address: i64) {
         const HEADER_BYTES: usize = 4_096;
         // push rax; mov rdi, rsp; mov esi, 4; xor edx, edx; mov eax, SYS_getrandom; syscall; pop rax; ret
@@ -310,7 +321,8 @@ impl Process {
         }
     }
 
-    /// Emulates RDTSC or RDTSCP with a 1 GHz counter of virtual time. Returns false if the thread is at another instruction.
+    /// Emulates RDTSC or RDTSCP with a 1 GHz counter of virtual time.
+    /// Returns false if the thread is at another instruction.
     pub(crate) fn emulate_rdtsc(&mut self, tracee: Tracee) -> bool {
         let Some(mut registers) = tracee.registers() else { return false };
         match self.memory.read(registers.rip, 3).as_deref() {
@@ -330,11 +342,13 @@ impl Process {
     }
 }
 
-/// Returns whether the executable of a process was built by Go: its first 64 KiB contain the ELF note with Go's build id.
+/// Returns whether the executable of a process was built by Go: its first 64 KiB contain the ELF note with
+/// Go's build id.
 fn is_go_binary(pid: i32) -> io::Result<bool> {
     let mut header = vec![0; 1 << 16];
     let length = File::open(format!("/proc/{pid}/exe"))?.read_at(&mut header, 0)?;
-    // A note begins with `namesz` (4), `descsz` (any), the type (4) and the name. No program header need point to it.
+    // A note begins with `namesz` (4), `descsz` (any), the type (4) and the name.
+    // No program header need point to it.
     let mut offsets = memchr::memmem::find_iter(&header[..length], b"\x04\0\0\0Go\0\0");
     Ok(offsets.any(|offset| header[..offset.saturating_sub(4)].ends_with(&[4, 0, 0, 0])))
 }

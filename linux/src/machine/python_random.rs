@@ -1,11 +1,12 @@
 //! Reseeds Python's random number generators in processes that are forked from a template.
 //!
-//! Python's module `random` seeds a generator on import, early in most programs. Forking at that point would save little startup time.
-//! So the template runs on, and each fork overwrites the generator with the state for its own seed. This is correct as long as the
-//! template has neither drawn from the generator nor copied its state.
+//! Python's module `random` seeds a generator on import, early in most programs. Forking at that point would
+//! save little startup time. So the template runs on, and each fork overwrites the generator with the state
+//! for its own seed. This is correct as long as the template has neither drawn from the generator nor copied
+//! its state.
 //!
-//! The generator is a Mersenne Twister, MT19937 (Matsumoto and Nishimura, 1998). CPython seeds it with 624 random words, and stores the
-//! index of the next word directly before the state (Modules/_randommodule.c).
+//! The generator is a Mersenne Twister, MT19937 (Matsumoto and Nishimura, 1998). CPython seeds it with 624
+//! random words, and stores the index of the next word directly before the state (Modules/_randommodule.c).
 
 use std::io;
 
@@ -20,7 +21,8 @@ const STATE_WORDS: usize = 624;
 /// Number of random bytes with which Python seeds a generator.
 pub(crate) const SEED_BYTES: u64 = 4 * STATE_WORDS as u64;
 
-/// Maximum number of bytes of memory searched for a generator. A larger program must be forked before Python seeds the generator.
+/// Maximum number of bytes of memory searched for a generator.
+/// A larger program must be forked before Python seeds the generator.
 const MAX_SEARCHED_BYTES: u64 = 256 << 20;
 
 /// A freshly seeded MT19937 in CPython's memory layout: the index of the next word, followed by the state.
@@ -36,7 +38,8 @@ impl Generator {
         for index in 1..STATE_WORDS {
             state[index] = mix(state[index - 1], 1_812_433_253).wrapping_add(index as u32);
         }
-        // Two passes, with the constants of the reference implementation. Only the first pass mixes in the seed.
+        // Two passes, with the constants of the reference implementation.
+        // Only the first pass mixes in the seed.
         let mut index = 1;
         for step in 0..2 * STATE_WORDS - 1 {
             let (factor, addend) = match seed.get(step) {
@@ -50,7 +53,8 @@ impl Generator {
             }
         }
         state[0] = 1 << 31;
-        // The index of the next word starts at `STATE_WORDS`, which makes Python regenerate the state on first use.
+        // The index of the next word starts at `STATE_WORDS`, which makes Python regenerate the state on
+        // first use.
         let mut generator = [STATE_WORDS as u32; STATE_WORDS + 1];
         generator[1..].copy_from_slice(&state);
         Generator(generator)
@@ -61,7 +65,8 @@ impl Generator {
         words.first_chunk().map(Generator::seeded)
     }
 
-    /// Returns some words of the state as they are in memory after `getstate`: as Python's integers, with two digits of 30 bits.
+    /// Returns some words of the state as they are in memory after `getstate`: as Python's integers, with two
+    /// digits of 30 bits.
     fn sample_integers(&self) -> impl Iterator<Item = [u8; 8]> {
         let large_words = self.0[2..].iter().filter(|word| **word >> 30 != 0).step_by(STATE_WORDS / 4);
         large_words
@@ -98,7 +103,8 @@ impl Generators {
         self.has_lost_generator |= self.newest.is_some() || !self.locations.is_empty();
     }
 
-    /// Searches the process's memory for the most recently seeded generator, and records its address. Also looks for copies of states.
+    /// Searches the process's memory for the most recently seeded generator, and records its address.
+    /// Also looks for copies of states.
     fn locate_newest(&mut self, pid: i32, memory: &Memory) -> Option<()> {
         let (newest, mut addresses) = (self.newest.take(), Vec::new());
         let generators = self.locations.iter().map(|(_, generator)| generator).chain(&newest);
@@ -131,7 +137,8 @@ impl Generators {
         Some(())
     }
 
-    /// Returns whether no generator has been used since it was seeded. Only then can the process be forked for another seed.
+    /// Returns whether no generator has been used since it was seeded.
+    /// Only then can the process be forked for another seed.
     pub(crate) fn are_unused(&mut self, pid: i32, memory: &Memory) -> bool {
         self.has_lost_generator = self.has_lost_generator || self.locate_newest(pid, memory).is_none();
         let is_unused = |(index, (address, generator)): (usize, &(u64, Generator))| {
@@ -142,7 +149,8 @@ impl Generators {
         !self.has_lost_generator && self.locations.iter().enumerate().all(is_unused)
     }
 
-    /// Seeds the generators of a forked process with the random numbers of its own seed, as Python would have done.
+    /// Seeds the generators of a forked process with the random numbers of its own seed, as Python would have
+    /// done.
     pub(crate) fn reseed(&self, memory: &Memory, rng: &mut Stream) -> io::Result<()> {
         for (address, _) in &self.locations {
             let bytes = random_bytes(SEED_BYTES, rng);

@@ -16,14 +16,16 @@ pub(crate) const USAGE_WORDS: usize = 18;
 pub(crate) enum Answer {
     /// With this result, or a negated errno.
     Returns(i64),
-    /// Likewise, for a call that a thread may repeat until the clock has moved. A thread that has spun for too long then sleeps.
+    /// Likewise, for a call that a thread may repeat until the clock has moved.
+    /// A thread that has spun for too long then sleeps.
     ReturnsOrSleeps(i64),
     /// With EPERM, because the call would change the real machine.
     Refused(Gap),
     LeftToKernel,
 }
 
-/// Answers a query. One that reads a clock first charges the read, so that a loop that waits for the clock ends.
+/// Answers a query.
+/// One that reads a clock first charges the read, so that a loop that waits for the clock ends.
 pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
     let Process { memory, clock, .. } = process;
     let to_result = |written: std::io::Result<()>, result: u64| {
@@ -54,7 +56,8 @@ pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
         Query::Usage { who: who @ libc::RUSAGE_CHILDREN..=libc::RUSAGE_THREAD, address } => {
             clock.charge_for_emulated_read(memory);
             let cpu_time = if who == libc::RUSAGE_CHILDREN { 0 } else { clock.read(ClockKind::Cpu) };
-            // Memory, page faults and context switches are reported as 0, because their real values differ from run to run.
+            // Memory, page faults and context switches are reported as 0, because their real values differ
+            // from run to run.
             let mut usage = [0; USAGE_WORDS];
             (usage[0], usage[1]) = (cpu_time / NANOS_PER_SECOND, cpu_time % NANOS_PER_SECOND / 1_000);
             to_result(memory.write_words(address, &usage), 0)
@@ -80,7 +83,8 @@ pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
                 0,
             ));
         }
-        // The kernel would write the real processor to the thread's memory, and restart its code at real preemptions.
+        // The kernel would write the real processor to the thread's memory, and restart its code at real
+        // preemptions.
         Query::RestartableSequences => return Answer::Returns((-libc::ENOSYS).into()),
         // Without the capability SYS_PTRACE, the tracer could no longer see the files of the process.
         Query::SetDumpable(0) => return Answer::Returns(0),

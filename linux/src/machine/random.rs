@@ -1,4 +1,5 @@
-//! The random bytes that a process asks for. Most depend on the seed; those that only key a hash or an allocator do not.
+//! The random bytes that a process asks for.
+//! Most depend on the seed; those that only key a hash or an allocator do not.
 
 use nix::libc;
 
@@ -68,7 +69,8 @@ pub(crate) fn fill_buffers(process: &mut Process, buffers: &[[u64; 2]]) -> i64 {
     total_bytes
 }
 
-/// Returns whether the result of a call depends on the seed in a way that the forks of a template cannot redo.
+/// Returns whether the result of a call depends on the seed in a way that the forks of a template cannot
+/// redo.
 pub(crate) fn depends_on_seed(process: &Process, call: &Syscall) -> bool {
     if let Owner::Machine(decode) = call.row().owner
         && let Query::Random { address, length } = decode(call.arguments)

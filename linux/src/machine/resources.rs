@@ -1,5 +1,5 @@
-//! The machine that programs see: idle, with half of its memory and its disks free. Real values change all the time, and servers put them
-//! into messages or size their caches by them.
+//! The machine that programs see: idle, with half of its memory and its disks free.
+//! Real values change all the time, and servers put them into messages or size their caches by them.
 
 use rumormill_node::base::date::Date;
 

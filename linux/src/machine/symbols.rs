@@ -1,4 +1,5 @@
-//! The names of the functions and variables in the executable of a process, for reports. A stripped executable has none.
+//! The names of the functions and variables in the executable of a process, for reports.
+//! A stripped executable has none.
 
 use std::ops::Range;
 
@@ -46,7 +47,8 @@ impl Symbols {
 
     /// Returns the function of a C program that has called the library in which a thread waits.
     ///
-    /// This takes the first word on the stack that follows a call. Mangled and reserved names begin with `_`, and are not returned.
+    /// This takes the first word on the stack that follows a call.
+    /// Mangled and reserved names begin with `_`, and are not returned.
     pub(crate) fn find_caller(&self, memory: &Memory, stack_pointer: u64) -> Option<&str> {
         let words =
             (0..SCANNED_WORDS).map_while(|index| memory.read_words(stack_pointer + 8 * index, 1).ok());

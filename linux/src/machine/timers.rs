@@ -1,7 +1,8 @@
-//! Emulates the kernel timers of a process: alarm(2), setitimer(2), POSIX timers (timer_create(2)) and timerfds.
+//! Emulates the kernel timers of a process: alarm(2), setitimer(2), POSIX timers (timer_create(2)) and
+//! timerfds.
 //!
-//! These timers expire in virtual time, so none of them is ever armed in the kernel. Nothing in this module stops a thread or makes a
-//! system call: the scheduler carries out each [Expiry].
+//! These timers expire in virtual time, so none of them is ever armed in the kernel.
+//! Nothing in this module stops a thread or makes a system call: the scheduler carries out each [Expiry].
 
 use nix::libc;
 use rumormill_node::base::hash::IndexMap;
@@ -19,7 +20,8 @@ pub(crate) struct KernelTimers {
     next_posix_id: i32,
 }
 
-/// A running timer: its next deadline on its clock and its period, in nanoseconds. A one-shot timer has an `interval` of 0.
+/// A running timer: its next deadline on its clock and its period, in nanoseconds.
+/// A one-shot timer has an `interval` of 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct ArmedTimer {
     clock: ClockKind,
@@ -128,7 +130,8 @@ impl KernelTimers {
         self.armed.iter().filter_map(|(timer, armed)| Some((deadline_of(armed)?, *timer))).min()
     }
 
-    /// Expires a timer, and arms it again if it has an interval. Periods that are over, as after a pause, make a single expiry.
+    /// Expires a timer, and arms it again if it has an interval.
+    /// Periods that are over, as after a pause, make a single expiry.
     pub(crate) fn expire(&mut self, timer: KernelTimer, clock: &VdsoClock) -> Expiry {
         let mut overruns = 0;
         if let Some(armed) = self.armed.swap_remove(&timer).filter(|armed| armed.interval > 0) {
@@ -172,7 +175,8 @@ impl KernelTimers {
         self.posix_timers.clear();
     }
 
-    /// Arms a timer to expire when its clock shows `value` nanoseconds after `start`. A `value` of 0 disarms it, as in setitimer(2).
+    /// Arms a timer to expire when its clock shows `value` nanoseconds after `start`.
+    /// A `value` of 0 disarms it, as in setitimer(2).
     fn arm(
         &mut self,
         timer: KernelTimer,
@@ -187,7 +191,8 @@ impl KernelTimers {
         }
     }
 
-    /// Returns a timer's remaining time and interval. An armed timer reports at least 1 ns, because 0 means disarmed.
+    /// Returns a timer's remaining time and interval.
+    /// An armed timer reports at least 1 ns, because 0 means disarmed.
     fn remaining_time(&self, timer: KernelTimer, clock: &VdsoClock) -> TimerSpec {
         let Some(armed) = self.armed.get(&timer) else { return TimerSpec::default() };
         TimerSpec {
@@ -217,7 +222,8 @@ impl TimerSpec {
         Ok(TimerSpec { interval: nanos(address)?, value: nanos(address + 16)? })
     }
 
-    /// Writes a `struct itimerspec` (`unit_nanos` is 1) or `struct itimerval` (`unit_nanos` is 1,000), unless `address` is null.
+    /// Writes a `struct itimerspec` (`unit_nanos` is 1) or `struct itimerval` (`unit_nanos` is 1,000), unless
+    /// `address` is null.
     fn write(self, memory: &Memory, address: u64, unit_nanos: u64) -> Result<(), i64> {
         if address == 0 {
             return Ok(());
@@ -230,7 +236,8 @@ impl TimerSpec {
 }
 
 impl PosixTimer {
-    /// Reads a `struct sigevent`. A null address selects the default of timer_create(2): SIGALRM to the process, with `id` as its value.
+    /// Reads a `struct sigevent`.
+    /// A null address selects the default of timer_create(2): SIGALRM to the process, with `id` as its value.
     fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
         if address == 0 {
             let (value, recipient) = (u64::from(id.cast_unsigned()), Some(Recipient::Process));

@@ -1,6 +1,7 @@
 //! The simulator's ends of the socket pairs, and what the program has done at the other ends.
 //!
-//! The plain version polls each end whenever the program is idle. One epoll instance reports all changes in a single system call.
+//! The plain version polls each end whenever the program is idle.
+//! One epoll instance reports all changes in a single system call.
 
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::mem::MaybeUninit;
@@ -17,7 +18,8 @@ use super::{MAX_PAYLOAD_BYTES, SocketId};
 /// Number of events that one system call returns at most.
 const EVENTS_PER_CALL: usize = 64;
 
-/// Number of writes after which the simulator empties a pair. A pair stops polling as writable after 69, however short they are.
+/// Number of writes after which the simulator empties a pair.
+/// A pair stops polling as writable after 69, however short they are.
 const WRITES_PER_COLLECTION: u32 = 32;
 
 /// Number of collected bytes beyond which the pair is left to fill up.
@@ -63,7 +65,8 @@ impl SocketActivity {
     }
 }
 
-/// The simulator's end of a socket pair. It never blocks, and makes no call that the last events show to be futile.
+/// The simulator's end of a socket pair.
+/// It never blocks, and makes no call that the last events show to be futile.
 #[derive(Debug)]
 pub(super) struct SimulatorEnd {
     stream: UnixStream,
@@ -107,7 +110,8 @@ impl SimulatorEnd {
             + self.collected.len()
     }
 
-    /// Makes room for a write of the program to a stream. A pair holds only 278 short writes, whereas TCP joins them.
+    /// Makes room for a write of the program to a stream.
+    /// A pair holds only 278 short writes, whereas TCP joins them.
     pub(super) fn prepare_write(&mut self) {
         self.write_count = self.write_count.saturating_add(1);
         if self.write_count >= WRITES_PER_COLLECTION
@@ -147,7 +151,8 @@ impl SimulatorEnd {
         Written::Nothing
     }
 
-    /// Writes as much as fits, and returns the number of bytes. Data for a program that has shut down reading counts as written.
+    /// Writes as much as fits, and returns the number of bytes.
+    /// Data for a program that has shut down reading counts as written.
     pub(super) fn write(&mut self, data: &[u8]) -> usize {
         if !self.events.contains(EventFlags::OUT) {
             return 0;
@@ -161,7 +166,8 @@ impl SimulatorEnd {
         count
     }
 
-    /// Makes the program's end readable with one marker byte. If the buffer is full, the end is readable anyway.
+    /// Makes the program's end readable with one marker byte.
+    /// If the buffer is full, the end is readable anyway.
     pub(super) fn write_marker(&self) {
         _ = (&self.stream).write(&[0]);
     }
@@ -171,7 +177,8 @@ impl SimulatorEnd {
         _ = self.stream.shutdown(Shutdown::Write);
     }
 
-    /// Fills the send buffer of `program_end`, which must not block, so that the program cannot write. Earlier writes become padding, too.
+    /// Fills the send buffer of `program_end`, which must not block, so that the program cannot write.
+    /// Earlier writes become padding, too.
     pub(super) fn pad(&mut self, mut program_end: &UnixStream) {
         static PADDING: [u8; 1 << 18] = [0; 1 << 18];
         while program_end.write(&PADDING).is_ok() {}
@@ -196,7 +203,8 @@ impl SimulatorEnd {
 
 impl Drop for SimulatorEnd {
     fn drop(&mut self) {
-        // Closing alone may take effect late: a process that another run is just starting has a copy of the descriptor until its exec.
+        // Closing alone may take effect late: a process that another run is just starting has a copy of the
+        // descriptor until its exec.
         _ = self.stream.shutdown(Shutdown::Both);
     }
 }

@@ -1,7 +1,8 @@
 //! The addresses of both families, as sockets keep them and as programs write them (ip(7), ipv6(7)).
 //!
-//! A node has IPv6 only on its loopback interface. A socket for IPv6 also speaks IPv4, through mapped addresses such as `::ffff:10.0.1.1`.
-//! Only programs see that form: everywhere else such an address is one of IPv4.
+//! A node has IPv6 only on its loopback interface. A socket for IPv6 also speaks IPv4, through mapped
+//! addresses such as `::ffff:10.0.1.1`. Only programs see that form: everywhere else such an address is one
+//! of IPv4.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};

@@ -21,7 +21,8 @@ pub(crate) struct SocketCaller<'a> {
     pub(crate) call: Syscall,
     /// The node's time, in nanoseconds.
     pub(crate) now: u64,
-    /// Whether earlier attempts of the call have transferred data. It then returns their bytes, and leaves an error for the next call.
+    /// Whether earlier attempts of the call have transferred data.
+    /// It then returns their bytes, and leaves an error for the next call.
     pub(crate) has_partial_result: bool,
 }
 
@@ -95,7 +96,8 @@ impl SocketCaller<'_> {
         self.write(length_address, &(length as u32).to_le_bytes())
     }
 
-    /// Writes `value` to `buffer`, unless that is null. `length_address` points to the buffer's capacity, and receives the value's size.
+    /// Writes `value` to `buffer`, unless that is null.
+    /// `length_address` points to the buffer's capacity, and receives the value's size.
     pub(super) fn write_sized(&self, buffer: u64, length_address: u64, value: &[u8]) -> io::Result<()> {
         if buffer == 0 {
             return Ok(());
@@ -109,7 +111,8 @@ impl SocketCaller<'_> {
         self.call.transfer().and_then(|transfer| transfer.socket_flags).unwrap_or(0)
     }
 
-    /// Reads one message of a transfer. `index` is its position in a sendmmsg(2) or recvmmsg(2) batch, and otherwise 0.
+    /// Reads one message of a transfer.
+    /// `index` is its position in a sendmmsg(2) or recvmmsg(2) batch, and otherwise 0.
     pub(super) fn read_message(&self, index: u64) -> io::Result<Message> {
         // A socket has no offset.
         let Some(transfer) = self.call.transfer().filter(|transfer| transfer.offset.is_none()) else {
@@ -118,7 +121,8 @@ impl SocketCaller<'_> {
         Message::read(transfer, index, &self.process.memory).or(fail(libc::EFAULT))
     }
 
-    /// If the call is a sendto(2) or sendmsg(2) with a destination, runs it without the destination and without waiting.
+    /// If the call is a sendto(2) or sendmsg(2) with a destination, runs it without the destination and
+    /// without waiting.
     pub(super) fn send_without_destination(&self) -> Option<io::Result<i64>> {
         let flags = (self.message_flags() | libc::MSG_DONTWAIT) as u64;
         let header;
@@ -137,7 +141,8 @@ impl SocketCaller<'_> {
         Some(self.tracee.inject(&call))
     }
 
-    /// Injects seccomp(2), so that all threads of the process and its later children stop at short writes, too.
+    /// Injects seccomp(2), so that all threads of the process and its later children stop at short writes,
+    /// too.
     pub(super) fn trap_all_writes(&self) -> io::Result<()> {
         let instructions = encode_write_filter();
         // A `struct sock_fprog`, followed by its instructions.
@@ -151,7 +156,8 @@ impl SocketCaller<'_> {
         if result == 0 { Ok(()) } else { fail(libc::ESRCH) }
     }
 
-    /// Injects socketpair(2) into the program. Returns the program's file descriptor and the simulator's end of the pair.
+    /// Injects socketpair(2) into the program.
+    /// Returns the program's file descriptor and the simulator's end of the pair.
     pub(super) fn open_pair(&self, type_and_flags: i32) -> io::Result<(u64, UnixStream)> {
         let result = self.put_on_stack(&[0])?;
         let arguments = [libc::AF_UNIX as u64, type_and_flags as u64, 0, result.address];
@@ -166,7 +172,8 @@ impl SocketCaller<'_> {
         Ok((program_fd, simulator_end))
     }
 
-    /// Replaces the call's socket with a new socket pair, keeping its descriptor and flags. Returns the simulator's end.
+    /// Replaces the call's socket with a new socket pair, keeping its descriptor and flags.
+    /// Returns the simulator's end.
     pub(super) fn replace_socket(&self) -> io::Result<UnixStream> {
         let flags = self.file_flags();
         let (fd, simulator_end) = self.open_pair(libc::SOCK_STREAM | (flags & libc::O_NONBLOCK))?;
@@ -176,7 +183,8 @@ impl SocketCaller<'_> {
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| simulator_end)
     }
 
-    /// Duplicates the program's descriptor of the call's socket. While the duplicate exists, a close(2) by the program goes unnoticed.
+    /// Duplicates the program's descriptor of the call's socket.
+    /// While the duplicate exists, a close(2) by the program goes unnoticed.
     pub(super) fn program_end(&self) -> io::Result<UnixStream> {
         duplicate_file(self.process.pid, self.call.arguments[0])
     }

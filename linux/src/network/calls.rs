@@ -1,6 +1,7 @@
 //! Emulates the socket system calls of a traced program, with the results and errors of Linux.
 //!
-//! This file has the calls that are the same for all kinds of sockets. The others are in `streams` and `datagrams`.
+//! This file has the calls that are the same for all kinds of sockets.
+//! The others are in `streams` and `datagrams`.
 
 use std::io;
 use std::net::Shutdown;
@@ -135,7 +136,8 @@ impl SocketTable {
         }
     }
 
-    /// Handles a SIGPIPE that `caller` has got for a write to its first argument. If its socket has a pending error, returns it: Linux reports that instead.
+    /// Handles a SIGPIPE that `caller` has got for a write to its first argument.
+    /// If its socket has a pending error, returns it: Linux reports that instead.
     ///
     /// This saves trapping every short write.
     pub(crate) fn take_write_error(&mut self, caller: &SocketCaller<'_>) -> Option<i32> {
@@ -143,7 +145,8 @@ impl SocketTable {
         self.sockets[id].take_error(caller).ok()?.filter(|errno| *errno != libc::EPIPE)
     }
 
-    /// Makes a process stop at short writes, too. Only processes pay for this that have a socket whose writes the pair cannot imitate.
+    /// Makes a process stop at short writes, too.
+    /// Only processes pay for this that have a socket whose writes the pair cannot imitate.
     pub(super) fn trap_short_writes(&mut self, caller: &SocketCaller<'_>) {
         if self.trapped_writers.insert(caller.process.process_index) && caller.trap_all_writes().is_err() {
             self.gaps.push(Gap::Named("timeouts and errors of short writes to sockets"));
@@ -213,7 +216,8 @@ impl SocketTable {
         Ok((fd.cast_signed(), id))
     }
 
-    /// Takes the simulator's end from a socket. If an earlier use has closed its pair, the socket gets a new one.
+    /// Takes the simulator's end from a socket.
+    /// If an earlier use has closed its pair, the socket gets a new one.
     pub(super) fn take_or_reopen_end(
         &mut self,
         id: SocketId,

@@ -1,6 +1,7 @@
 //! The TCP connections of a node, indexed so that an exchange visits only those that may have work.
 //!
-//! The plain version visits every connection whenever the program is idle, which is quadratic in the number of connections.
+//! The plain version visits every connection whenever the program is idle, which is quadratic in the number
+//! of connections.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{Ipv6Addr, SocketAddr};
@@ -26,7 +27,8 @@ pub(super) struct Connections {
     /// The deadlines of all open connections.
     deadlines: BTreeSet<(u64, Key)>,
     time_waits: BTreeMap<Key, TimeWait>,
-    /// The keys of `time_waits`, each after the time at which it expires, the earliest first. They need no timer.
+    /// The keys of `time_waits`, each after the time at which it expires, the earliest first.
+    /// They need no timer.
     expiries: VecDeque<(u64, Key)>,
 }
 
@@ -100,7 +102,8 @@ impl Connections {
             .map(|((_, (local, _)), reuse)| (*local, reuse))
     }
 
-    /// Lets a connection in TIME-WAIT handle a packet. Returns false if there is none, or the packet has ended it.
+    /// Lets a connection in TIME-WAIT handle a packet.
+    /// Returns false if there is none, or the packet has ended it.
     pub(super) fn receive_in_time_wait(&mut self, packet: &Packet, outbox: &mut VecDeque<Packet>) -> bool {
         let key = to_key((packet.to, packet.from));
         let Some(TimeWait { last_ack, .. }) = self.time_waits.get_mut(&key) else { return false };
@@ -131,8 +134,8 @@ impl Connections {
         }
     }
 
-    /// Calls [`Connection::exchange`] for the active connections and those whose deadline has passed, and removes those that have ended.
-    /// Returns whether the program may see a change.
+    /// Calls [`Connection::exchange`] for the active connections and those whose deadline has passed, and
+    /// removes those that have ended. Returns whether the program may see a change.
     pub(super) fn exchange(
         &mut self,
         now: u64,
@@ -184,7 +187,8 @@ impl Connections {
         }
     }
 
-    /// Takes over the orphans of the node's previous process, so that they still deliver their data and their close.
+    /// Takes over the orphans of the node's previous process, so that they still deliver their data and their
+    /// close.
     ///
     /// They do not keep the new process from binding their ports.
     pub(super) fn adopt(&mut self, previous: Connections) {

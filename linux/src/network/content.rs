@@ -1,4 +1,5 @@
-//! Decodes packet payloads heuristically, so that reports can show which values they carry. Programs never see the result.
+//! Decodes packet payloads heuristically, so that reports can show which values they carry.
+//! Programs never see the result.
 
 use std::io::Read;
 
@@ -13,14 +14,16 @@ const MAX_DEPTH: u32 = 8;
 /// The search for embedded JSON stops after this many opening brackets that do not start valid JSON.
 const MAX_FALSE_STARTS: u32 = 32;
 
-/// Returns the data as a string if it is UTF-8 of 1 to [`MAX_DECODED_BYTES`] bytes, with no control bytes except white space.
+/// Returns the data as a string if it is UTF-8 of 1 to [`MAX_DECODED_BYTES`] bytes, with no control bytes
+/// except white space.
 pub(super) fn as_text(data: &[u8]) -> Option<&str> {
     let is_readable = (1..=MAX_DECODED_BYTES).contains(&data.len())
         && data.iter().all(|byte| *byte >= b' ' || byte.is_ascii_whitespace());
     str::from_utf8(data).ok().filter(|_| is_readable)
 }
 
-/// Tries to decode the data as embedded JSON, words of a text, MessagePack or Protocol Buffers. Decompresses gzip and zlib first.
+/// Tries to decode the data as embedded JSON, words of a text, MessagePack or Protocol Buffers.
+/// Decompresses gzip and zlib first.
 pub(super) fn decode(data: &[u8]) -> Option<Json> {
     let (mut inflated, limit) = (Vec::new(), MAX_DECODED_BYTES as u64 + 1);
     let mut try_inflate = |decoder: &mut dyn Read| decoder.take(limit).read_to_end(&mut inflated).is_ok();
@@ -42,7 +45,8 @@ pub(super) fn decode(data: &[u8]) -> Option<Json> {
     find_embedded_json(data).or_else(|| as_text(data).map_or_else(parse_binary, split_words))
 }
 
-/// Finds the JSON objects and arrays in the data, ignoring other bytes. Returns a single one as it is, and several as an array.
+/// Finds the JSON objects and arrays in the data, ignoring other bytes.
+/// Returns a single one as it is, and several as an array.
 fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
     let (mut documents, mut false_starts) = (Vec::new(), 0);
     while false_starts < MAX_FALSE_STARTS
@@ -58,11 +62,13 @@ fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
     if documents.len() > 1 { Some(documents.into()) } else { documents.pop() }
 }
 
-/// Splits a text into words and numbers, skipping HTTP headers and the length prefixes of Redis' protocol (RESP).
+/// Splits a text into words and numbers, skipping HTTP headers and the length prefixes of Redis' protocol
+/// (RESP).
 fn split_words(text: &str) -> Option<Json> {
     let is_http = text.lines().next().is_some_and(|line| line.contains("HTTP/1."));
     let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
-    // Numbers are kept apart from words. They may be workload values, and reports ignore a field that also holds other data.
+    // Numbers are kept apart from words.
+    // They may be workload values, and reports ignore a field that also holds other data.
     let (mut numbers, mut words) = (Vec::<Json>::new(), Vec::<Json>::new());
     for word in text.split(|c: char| c.is_whitespace() || ",;:=|".contains(c)) {
         match word.parse::<i64>() {
@@ -92,7 +98,8 @@ fn parse_message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
         0xa0..=0xbf => u64::from(marker & 0x1f),
         _ => data.split_off(..width)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte)),
     };
-    // In order: small, unsigned and signed integers; nil and floats; booleans; strings and bytes; arrays; maps.
+    // In order: small, unsigned and signed integers; nil and floats; booleans; strings and bytes; arrays;
+    // maps.
     match marker {
         ..=0x7f | 0xe0.. => Some(marker.cast_signed().into()),
         0xcc..=0xcf => Some(number.into()),
@@ -116,14 +123,16 @@ fn parse_message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
     }
 }
 
-/// Parses a Protocol Buffers message without a schema. Returns an object from field numbers to their values, such as `{"1": [7]}`.
+/// Parses a Protocol Buffers message without a schema.
+/// Returns an object from field numbers to their values, such as `{"1": [7]}`.
 fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
     const MAX_FIELD: u64 = 64;
     let mut fields = Map::new();
     while !data.is_empty() {
         let tag =
             read_varint(&mut data).filter(|tag| depth < MAX_DEPTH && (1..MAX_FIELD).contains(&(tag >> 3)))?;
-        // Wire types: 0 is a varint, 1 and 5 are fixed-size numbers, and 2 is a string, a nested message or packed varints.
+        // Wire types: 0 is a varint, 1 and 5 are fixed-size numbers, and 2 is a string, a nested message or
+        // packed varints.
         let value = match tag & 7 {
             0 => read_varint(&mut data)?.into(),
             1 => u64::from_le_bytes(data.split_off(..8)?.try_into().ok()?).into(),

@@ -45,14 +45,16 @@ impl SocketTable {
         );
         let (local, remote) = self.find_route(id, remote)?;
         (self.sockets[id].local, self.sockets[id].remote) = (local, Some(remote));
-        // The pair would lose empty datagrams, limit bursts and hide errors. None of that matters to the name server.
+        // The pair would lose empty datagrams, limit bursts and hide errors.
+        // None of that matters to the name server.
         if remote.port() != DNS_PORT {
             self.trap_short_writes(caller);
         }
         Ok(())
     }
 
-    /// Emulates shutdown(2) on a UDP socket. It takes effect even if it fails because the socket is not connected.
+    /// Emulates shutdown(2) on a UDP socket.
+    /// It takes effect even if it fails because the socket is not connected.
     pub(super) fn shut_down_datagrams(
         &mut self,
         id: SocketId,
@@ -209,7 +211,8 @@ impl SocketTable {
         Ok(SocketOutcome::Returns(result))
     }
 
-    /// Writes a datagram to the program's memory, with its sender, its control messages and its flags. Returns the bytes that fit.
+    /// Writes a datagram to the program's memory, with its sender, its control messages and its flags.
+    /// Returns the bytes that fit.
     fn copy_datagram(
         &self,
         id: SocketId,
@@ -255,7 +258,8 @@ impl SocketCaller<'_> {
         self.batch_count().map_or(1, |count| count.min(MAX_BATCH_DATAGRAMS).into())
     }
 
-    /// Returns the call's result so far: `length`, or for a batch call the number of datagrams. A batch stores `length` in `msg_len`.
+    /// Returns the call's result so far: `length`, or for a batch call the number of datagrams.
+    /// A batch stores `length` in `msg_len`.
     fn record_length(&self, index: u64, layout: &Message, length: usize) -> io::Result<i64> {
         if self.batch_count().is_none() {
             return Ok(length as i64);

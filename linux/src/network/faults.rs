@@ -1,4 +1,5 @@
-//! The faults that hit the TCP connections of one host during a step. This module knows no scenario, and no times of faults.
+//! The faults that hit the TCP connections of one host during a step.
+//! This module knows no scenario, and no times of faults.
 
 use std::collections::BTreeSet;
 
@@ -115,7 +116,8 @@ impl SocketTable {
         true
     }
 
-    /// Returns whether a packet for another host is lost: its connection is dropped, or a fault has waited for it.
+    /// Returns whether a packet for another host is lost: its connection is dropped, or a fault has waited
+    /// for it.
     pub(super) fn loses_to_fault(&mut self, packet: &Packet) -> bool {
         let endpoints = (packet.from, packet.to);
         self.faults.drops(packet, endpoints)

@@ -1,6 +1,8 @@
-//! Multicast and broadcast: memberships of groups, the interface through which a datagram leaves, and the sockets that get it (ip(7)).
+//! Multicast and broadcast: memberships of groups, the interface through which a datagram leaves, and the
+//! sockets that get it (ip(7)).
 //!
-//! Groups are reached through `eth0` without a route. A datagram that passes `lo` has a loopback address as its source.
+//! Groups are reached through `eth0` without a route.
+//! A datagram that passes `lo` has a loopback address as its source.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -149,7 +151,8 @@ impl SocketTable {
         text
     }
 
-    /// Returns the source and destination addresses for datagrams to a group. Binds the socket if it is unbound.
+    /// Returns the source and destination addresses for datagrams to a group.
+    /// Binds the socket if it is unbound.
     pub(super) fn find_route_to_group(&mut self, id: SocketId, group: SocketAddr) -> io::Result<Endpoints> {
         let socket = &self.sockets[id];
         if socket.state != SocketState::Udp {

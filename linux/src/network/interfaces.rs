@@ -1,4 +1,5 @@
-//! The network interfaces of a node, `lo` and `eth0`, as ioctl(2) and /proc show them (netdevice(7)). `netlink` shows the same two.
+//! The network interfaces of a node, `lo` and `eth0`, as ioctl(2) and /proc show them (netdevice(7)).
+//! `netlink` shows the same two.
 
 use std::fs::File;
 use std::io::{self, Seek as _, SeekFrom};
@@ -93,7 +94,8 @@ impl SocketTable {
     ) -> io::Result<()> {
         let interfaces = list_interfaces(self.address);
         if request == libc::SIOCGIFCONF {
-            // A `struct ifconf`: the length of a buffer, and its address. Without a buffer the call only reports the length.
+            // A `struct ifconf`: the length of a buffer, and its address.
+            // Without a buffer the call only reports the length.
             let [capacity, buffer] = caller.read_words(argument)?;
             let mut list = interfaces.map(|each| encode_request(&each, &encode_ip(each.address))).concat();
             if buffer != 0 {
@@ -131,7 +133,8 @@ impl SocketTable {
         caller.write(argument + IFNAMSIZ as u64, &value)
     }
 
-    /// Returns the text of the file in /proc/net with this name, if it lists interfaces, routes, groups or sockets.
+    /// Returns the text of the file in /proc/net with this name, if it lists interfaces, routes, groups or
+    /// sockets.
     fn format_network_file(&mut self, name: &str) -> Option<String> {
         // Sockets that the program has closed must not be listed.
         self.follow_program();

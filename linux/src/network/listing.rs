@@ -1,6 +1,8 @@
-//! The sockets of a node as ss(8), netstat(8) and lsof(8) list them: through /proc/net (proc_net(5)) or netlink (sock_diag(7)).
+//! The sockets of a node as ss(8), netstat(8) and lsof(8) list them: through /proc/net (proc_net(5)) or
+//! netlink (sock_diag(7)).
 //!
-//! A listing has no timers and no statistics. Its inode numbers are those that stat(2) and /proc/PID/fd report.
+//! A listing has no timers and no statistics.
+//! Its inode numbers are those that stat(2) and /proc/PID/fd report.
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -18,7 +20,8 @@ use crate::Gap;
 /// The gap of a program that lists Unix sockets, and finds none.
 pub(super) const UNIX_LISTING: Gap = Gap::Named("the list of Unix sockets");
 
-/// The inode number of a node's first socket. Tools keep it in 32 bits, and the kernel rarely counts this far.
+/// The inode number of a node's first socket.
+/// Tools keep it in 32 bits, and the kernel rarely counts this far.
 const FIRST_INODE: u32 = 2_000_000_000;
 
 /// The states of a socket, with the numbers of Linux. UDP uses `Established` and `Closed`.
@@ -105,7 +108,8 @@ fn to_inode(id: SocketId) -> u32 {
 }
 
 impl SocketTable {
-    /// Returns the inode number that programs see for the socket with this real one, or `None` if it is not simulated.
+    /// Returns the inode number that programs see for the socket with this real one, or `None` if it is not
+    /// simulated.
     pub(crate) fn find_inode(&self, real_inode: u64) -> Option<u64> {
         self.ids_by_name.get(&format!("socket:[{real_inode}]")).map(|id| to_inode(*id).into())
     }
@@ -155,7 +159,8 @@ impl SocketTable {
         entry
     }
 
-    /// Returns the messages that answer a `struct inet_diag_req_v2`. Its bytecode is ignored; ss(8) applies its filter again.
+    /// Returns the messages that answer a `struct inet_diag_req_v2`.
+    /// Its bytecode is ignored; ss(8) applies its filter again.
     pub(super) fn diagnose_sockets(&mut self, request: &[u8]) -> Vec<Vec<u8>> {
         const REQUEST_BYTES: usize = 56;
         /// The attribute for a protocol whose number exceeds a byte, such as MPTCP.
@@ -181,7 +186,8 @@ impl SocketTable {
         self.list_sockets(protocol).into_iter().filter(is_wanted).map(|entry| entry.encode()).collect()
     }
 
-    /// Returns the text of the file in /proc/net with this name, if it lists sockets. Only those of TCP and UDP have more than their heading.
+    /// Returns the text of the file in /proc/net with this name, if it lists sockets.
+    /// Only those of TCP and UDP have more than their heading.
     pub(super) fn format_socket_file(&self, name: &str) -> Option<String> {
         const ADDRESSES: &str = "sl  local_address rem_address  ";
         const IPV6_ADDRESSES: &str =

@@ -71,7 +71,8 @@ impl SocketTable {
         self.routing_queue.extend(delayed.drain(..count).map(|(_, answer)| answer));
     }
 
-    /// Answers a query for the address or the name of a node, and says how late. `None` if the query is malformed.
+    /// Answers a query for the address or the name of a node, and says how late.
+    /// `None` if the query is malformed.
     fn answer_query(&mut self, query: &[u8]) -> Option<(Vec<u8>, Span)> {
         const HEADER_BYTES: usize = 12;
         const TYPE_A: &[u8] = &[0, 1];
@@ -92,7 +93,8 @@ impl SocketTable {
                 (node, name.map(|name| [&[name.len() as u8], name.as_bytes(), &[0]].concat()))
             }
             labels => {
-                // Some runtimes demand a name with a domain. An id may have any, since no outside service is called n1.
+                // Some runtimes demand a name with a domain.
+                // An id may have any, since no outside service is called n1.
                 let node = names.find_node(&labels.join(".")).or_else(|| labels.first()?.parse().ok());
                 if node.is_none() && labels.first().is_some_and(|label| names.find_node(label).is_some()) {
                     self.gaps.push(Gap::Refused("a look-up of a node's name with a domain"));
@@ -117,12 +119,14 @@ impl SocketTable {
             answer = None;
         }
 
-        // Header: the query's id, the flags of an authoritative response, one question, one or no answer, and no other records.
+        // Header: the query's id, the flags of an authoritative response, one question, one or no answer, and
+        // no other records.
         let mut response =
             vec![query[0], query[1], 0x85, 0x80 | code, 0, 1, 0, answer.is_some().into(), 0, 0, 0, 0];
         response.extend(question);
         if let Some(data) = answer {
-            // Answer record: a pointer to the name in the question, its type, class IN, the TTL, and the length of the data.
+            // Answer record: a pointer to the name in the question, its type, class IN, the TTL, and the
+            // length of the data.
             response.extend([0xc0, 12, kind[0], kind[1], 0, 1, 0, 0, 0, TTL_SECONDS, 0, data.len() as u8]);
             response.extend(data);
         }

@@ -1,4 +1,5 @@
-//! Answers the requests with which programs list interfaces, addresses, routes and sockets (netlink(7), rtnetlink(7)). None changes anything.
+//! Answers the requests with which programs list interfaces, addresses, routes and sockets (netlink(7),
+//! rtnetlink(7)). None changes anything.
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
@@ -27,7 +28,8 @@ pub(super) enum NetlinkProtocol {
 type Message = (u16, Vec<u8>);
 
 impl SocketTable {
-    /// Returns the datagrams that answer the requests in one datagram. `port` is the address of the program's socket.
+    /// Returns the datagrams that answer the requests in one datagram.
+    /// `port` is the address of the program's socket.
     pub(super) fn answer_requests(
         &mut self,
         protocol: NetlinkProtocol,

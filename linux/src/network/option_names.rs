@@ -1,4 +1,5 @@
-//! The names of the socket options that `options` does not define, so that a report can name the one that a program has used.
+//! The names of the socket options that `options` does not define, so that a report can name the one that a
+//! program has used.
 
 use std::io;
 

@@ -1,4 +1,5 @@
-//! Socket options: their defaults and valid values on Linux, and which of them are simulated (socket(7), ip(7), ipv6(7), tcp(7)).
+//! Socket options: their defaults and valid values on Linux, and which of them are simulated (socket(7),
+//! ip(7), ipv6(7), tcp(7)).
 //!
 //! This module only stores values. Options that report the state of a socket are in `calls`.
 
@@ -31,7 +32,8 @@ enum Format {
     Linger,
     /// Anything, with its default.
     Bytes(&'static [u8]),
-    /// An option that fails with this errno, because a program that has set it would wait for something that never comes.
+    /// An option that fails with this errno, because a program that has set it would wait for something that
+    /// never comes.
     Refused(i32),
 }
 
@@ -39,7 +41,8 @@ enum Format {
 enum Support {
     /// The option has its effect, or else the call that would need it records a gap.
     Simulated,
-    /// The value is stored. On Linux it only tunes the kernel or routers, or asks for a hint that a program must be able to do without.
+    /// The value is stored. On Linux it only tunes the kernel or routers, or asks for a hint that a program
+    /// must be able to do without.
     Harmless,
     /// The value is stored. Any other than the default is a gap.
     Stored,
@@ -256,7 +259,8 @@ impl Options {
     }
 
     pub(super) fn to_tcp_settings(&self) -> Settings {
-        /// Linux waits 1 s for the answer to the first SYN, and then twice as long each time, up to this many seconds.
+        /// Linux waits 1 s for the answer to the first SYN, and then twice as long each time, up to this many
+        /// seconds.
         const MAX_SYN_SECONDS: u64 = 120;
         let number = |name| self.get(IPPROTO_TCP, name).map_or(0, |(value, _)| to_number(&value) as u64);
         let connect_seconds: u64 =

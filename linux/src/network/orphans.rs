@@ -1,6 +1,7 @@
 //! What the kernel of a node still does after the node's processes have been killed or have exited.
 //!
-//! It closes their connections, retransmits until the peers know, and refuses new ones. After a crash there is no such kernel.
+//! It closes their connections, retransmits until the peers know, and refuses new ones.
+//! After a crash there is no such kernel.
 
 use rumormill_node::base::id::NodeId;
 use rumormill_node::base::time::{Span, Time};
@@ -44,7 +45,8 @@ impl OrphanedSockets {
         OrphanedSockets(SocketTable::new(incarnation, Default::default()))
     }
 
-    /// Handles a packet, if there is one. Returns the packets to send with their receivers, and the time until the next step is due.
+    /// Handles a packet, if there is one.
+    /// Returns the packets to send with their receivers, and the time until the next step is due.
     pub fn step(&mut self, now: Time, packet: Option<&str>) -> (Vec<(NodeId, Body)>, Option<Span>) {
         let (table, now) = (&mut self.0, now.as_nanos());
         if let Some(body) = packet {

@@ -25,7 +25,8 @@ pub(super) struct Packet {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PacketType {
     Udp,
-    /// A datagram from a connected socket. Only such a socket notices `Unreachable`, so only this type is answered with it.
+    /// A datagram from a connected socket.
+    /// Only such a socket notices `Unreachable`, so only this type is answered with it.
     ConnectedUdp,
     /// A multicast or broadcast for the other hosts. The copy that returns to the sender's own host is `Udp`.
     GroupUdp,
@@ -65,10 +66,12 @@ const UDP_HEADER_BYTES: u32 = 28;
 /// Combined length of the IPv4 and TCP headers.
 const TCP_HEADER_BYTES: u32 = 40;
 
-/// A packet as the JSON body of a message between nodes. Its data is in `text` if it is short, readable text, and otherwise in `base64`.
+/// A packet as the JSON body of a message between nodes.
+/// Its data is in `text` if it is short, readable text, and otherwise in `base64`.
 #[derive(Serialize, Deserialize)]
 struct PacketBody {
-    /// The packet type and the lower of the two ports, such as `udp:7946`. The lower port usually identifies the service.
+    /// The packet type and the lower of the two ports, such as `udp:7946`.
+    /// The lower port usually identifies the service.
     #[serde(rename = "type")]
     name: String,
     /// The decoded data, in which reports look for values.
@@ -78,7 +81,8 @@ struct PacketBody {
     text: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     base64: Option<String>,
-    /// Addresses, `seq` and `ack`, in one string so that reports do not mistake these numbers for workload values.
+    /// Addresses, `seq` and `ack`, in one string so that reports do not mistake these numbers for workload
+    /// values.
     packet_header: String,
 }
 

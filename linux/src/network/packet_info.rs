@@ -1,4 +1,5 @@
-//! The control messages IP_PKTINFO and IPV6_PKTINFO: where a datagram has arrived, and from where one is sent (ip(7), cmsg(3)).
+//! The control messages IP_PKTINFO and IPV6_PKTINFO: where a datagram has arrived, and from where one is sent
+//! (ip(7), cmsg(3)).
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
@@ -23,7 +24,8 @@ pub(super) struct Origin {
 }
 
 impl Origin {
-    /// Returns the source of a datagram, or `None` if that is the socket's. For a group, the source also tells the interface.
+    /// Returns the source of a datagram, or `None` if that is the socket's.
+    /// For a group, the source also tells the interface.
     pub(super) fn source_for(self, destination: IpAddr) -> Option<IpAddr> {
         match self.interface {
             Some(interface) if is_group_address(destination) => Some(interface.address.into()),
@@ -70,7 +72,8 @@ impl SocketTable {
         Ok(Origin { interface, address })
     }
 
-    /// Returns as much of the control messages of a received datagram as fits into `room` bytes, and the flags for that.
+    /// Returns as much of the control messages of a received datagram as fits into `room` bytes, and the
+    /// flags for that.
     pub(super) fn describe_arrival(&self, id: SocketId, packet: &Packet, room: usize) -> (Vec<u8>, i32) {
         let mut control = Vec::new();
         let mut flags = 0;

@@ -39,7 +39,8 @@ impl SocketTable {
         Some(blocker(connection.to_peer()))
     }
 
-    /// Returns the peers that have not replied to the last data on a connection of this node, each with the time of that data.
+    /// Returns the peers that have not replied to the last data on a connection of this node, each with the
+    /// time of that data.
     pub(crate) fn list_awaited_replies(&self) -> Vec<(Peer, u64)> {
         let open =
             self.connections.iter().filter(|each| each.has_opened && !each.is_orphan && !each.has_ended());

@@ -1,4 +1,5 @@
-//! Local addresses: which socket may bind one, which one a packet is sent from, and which socket receives a packet (ip(7), socket(7)).
+//! Local addresses: which socket may bind one, which one a packet is sent from, and which socket receives a
+//! packet (ip(7), socket(7)).
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -17,7 +18,8 @@ const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
 /// With which other sockets a socket shares its address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Reuse {
-    /// With those that also have SO_REUSEADDR (`address`), unless they listen, or also have SO_REUSEPORT (`port`).
+    /// With those that also have SO_REUSEADDR (`address`), unless they listen, or also have SO_REUSEPORT
+    /// (`port`).
     ByOptions {
         address: bool,
         port: bool,
@@ -112,7 +114,8 @@ impl SocketTable {
         self.ports.range((port, 0)..=(port, SocketId::MAX)).map(|(_, id)| *id)
     }
 
-    /// Returns whether another socket of the same protocol keeps this one from binding `address`, or from listening there.
+    /// Returns whether another socket of the same protocol keeps this one from binding `address`, or from
+    /// listening there.
     pub(super) fn has_rival(&self, id: SocketId, address: SocketAddr) -> bool {
         let (socket, reuse) = (&self.sockets[id], self.sockets[id].options.reuse());
         let others = self.sockets_at(address.port()).filter(|other_id| *other_id != id);
@@ -130,7 +133,8 @@ impl SocketTable {
 
     /// Returns the socket in this state that receives packets for these endpoints.
     ///
-    /// A connected socket comes first, then one with a specific address, then one for IPv4. Sockets with SO_REUSEPORT share the peers; otherwise the newest wins.
+    /// A connected socket comes first, then one with a specific address, then one for IPv4.
+    /// Sockets with SO_REUSEPORT share the peers; otherwise the newest wins.
     pub(super) fn find_receiver(&self, state: SocketState, (local, remote): Endpoints) -> Option<SocketId> {
         let matches = |id: &SocketId| self.sockets[*id].receives(state, (local, remote));
         let rank = |id: &SocketId| {
@@ -151,7 +155,8 @@ impl SocketTable {
         self.sockets_at(local.port()).filter(matches).max_by_key(rank)
     }
 
-    /// Returns the source and destination addresses for packets to `remote`, or ENETUNREACH. Binds the socket if it is unbound.
+    /// Returns the source and destination addresses for packets to `remote`, or ENETUNREACH.
+    /// Binds the socket if it is unbound.
     pub(super) fn find_route(&mut self, id: SocketId, mut remote: SocketAddr) -> io::Result<Endpoints> {
         let family = Family::of(remote.ip());
         if remote.ip().is_unspecified() {

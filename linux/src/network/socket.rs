@@ -53,7 +53,8 @@ pub(super) enum SocketState {
     Listening,
     Connecting,
     Connected,
-    /// The connection or its handshake is over. `has_end_of_stream` says whether the peer had closed it in order.
+    /// The connection or its handshake is over.
+    /// `has_end_of_stream` says whether the peer had closed it in order.
     Ended {
         has_end_of_stream: bool,
     },
@@ -110,7 +111,8 @@ impl Socket {
         self.options.is_set(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY)
     }
 
-    /// Returns whether the socket gets what is sent to `ip` while it is bound to `bound`, which may be a wildcard.
+    /// Returns whether the socket gets what is sent to `ip` while it is bound to `bound`, which may be a
+    /// wildcard.
     pub(super) fn covers(&self, bound: IpAddr, ip: IpAddr) -> bool {
         match bound {
             _ if !bound.is_unspecified() => bound == ip,
@@ -127,7 +129,8 @@ impl Socket {
             && self.remote.is_none_or(|peer| peer == remote)
     }
 
-    /// Returns the number of bytes that wait in the program's end of a stream, as far as its descriptor is known.
+    /// Returns the number of bytes that wait in the program's end of a stream, as far as its descriptor is
+    /// known.
     pub(super) fn unread_bytes(&self) -> usize {
         self.last_use.duplicate().and_then(|end| ioctl_fionread(end).ok()).unwrap_or(0) as usize
     }
@@ -169,7 +172,8 @@ impl Socket {
         self.take_error(caller)?.map_or(Ok(()), fail)
     }
 
-    /// Lets a call wait up to the time of the option `timeout_name`, or fails with EAGAIN if it must not wait.
+    /// Lets a call wait up to the time of the option `timeout_name`, or fails with EAGAIN if it must not
+    /// wait.
     pub(super) fn wait(&self, timeout_name: i32, caller: &SocketCaller<'_>) -> io::Result<SocketOutcome> {
         if caller.may_wait() {
             Ok(SocketOutcome::Blocks(self.options.timeout(timeout_name)))

@@ -1,4 +1,5 @@
-//! The calls on TCP sockets. The kernel moves their data through the socket pair; the simulator adds connections, errors and timeouts.
+//! The calls on TCP sockets.
+//! The kernel moves their data through the socket pair; the simulator adds connections, errors and timeouts.
 
 use std::collections::VecDeque;
 use std::io;
@@ -40,7 +41,8 @@ impl SocketTable {
         Ok(())
     }
 
-    /// Takes the simulator's end from a socket, and keeps the program from writing. Programs poll for writability to await a handshake.
+    /// Takes the simulator's end from a socket, and keeps the program from writing.
+    /// Programs poll for writability to await a handshake.
     fn take_unwritable_end(&mut self, id: SocketId, caller: &SocketCaller<'_>) -> io::Result<SimulatorEnd> {
         let mut simulator_end = self.take_or_reopen_end(id, caller)?;
         if simulator_end.unread_bytes() > 0 {
@@ -52,7 +54,8 @@ impl SocketTable {
         program_end.set_nonblocking(!is_blocking).map(|()| simulator_end)
     }
 
-    /// Emulates accept(2) and accept4(2): creates a socket for the oldest connection in the listener's backlog.
+    /// Emulates accept(2) and accept4(2): creates a socket for the oldest connection in the listener's
+    /// backlog.
     pub(super) fn accept(
         &mut self,
         listener: SocketId,
@@ -88,7 +91,8 @@ impl SocketTable {
         caller.write_address(family, peer, entry.from).map(|()| Returns(fd))
     }
 
-    /// Emulates connect(2). The first call begins the handshake, and a retry or a later call reports its result.
+    /// Emulates connect(2).
+    /// The first call begins the handshake, and a retry or a later call reports its result.
     pub(super) fn connect(
         &mut self,
         id: SocketId,
@@ -131,7 +135,8 @@ impl SocketTable {
             // The program may have just closed that connection.
             self.exchange(caller.now);
         }
-        // A closed connection gives way if it has delivered its data, or if the node has restarted since. Linux would keep it to its end.
+        // A closed connection gives way if it has delivered its data, or if the node has restarted since.
+        // Linux would keep it to its end.
         let gives_way = |other: &Connection| {
             other.is_orphan && (other.socket.is_none() || other.outstanding_bytes() == 0)
         };
@@ -183,7 +188,8 @@ impl SocketTable {
             SocketState::Listening if how == Shutdown::Write => {}
             SocketState::Listening | SocketState::Connecting => self.disconnect(id),
             SocketState::Connected => {
-                // The simulator cannot tell a socket that is shut down from a closed one, but SO_LINGER applies only to the latter.
+                // The simulator cannot tell a socket that is shut down from a closed one, but SO_LINGER
+                // applies only to the latter.
                 if let Some(connection) = self.connection_of(id).filter(|_| how != Shutdown::Read) {
                     connection.settings.resets_on_close = false;
                 }

@@ -1,7 +1,8 @@
-//! One side of a TCP connection, after RFC 9293: the handshake, acknowledgements, retransmissions, resets and the close.
+//! One side of a TCP connection, after RFC 9293: the handshake, acknowledgements, retransmissions, resets and
+//! the close.
 //!
-//! Sequence numbers count segments, not bytes. There is no congestion control and no window: a segment is acknowledged once there is room
-//! for it, so a peer that does not read slows the sender down.
+//! Sequence numbers count segments, not bytes. There is no congestion control and no window: a segment is
+//! acknowledged once there is room for it, so a peer that does not read slows the sender down.
 
 use std::collections::VecDeque;
 
@@ -57,11 +58,13 @@ pub(super) struct Connection {
     pub(super) endpoints: Endpoints,
     pub(super) phase: Phase,
     pub(super) settings: Settings,
-    /// The program's socket. `None` until the program accepts the connection, and after the program has ended.
+    /// The program's socket.
+    /// `None` until the program accepts the connection, and after the program has ended.
     pub(super) socket: Option<SocketId>,
     /// `None` until the program accepts the connection, and after it has closed its socket.
     pub(super) simulator_end: Option<SimulatorEnd>,
-    /// Whether the connection is an orphan: the program has closed its socket, or has shut down both directions.
+    /// Whether the connection is an orphan: the program has closed its socket, or has shut down both
+    /// directions.
     pub(super) is_orphan: bool,
     /// Whether this side has called connect(2).
     pub(super) has_opened: bool,
@@ -81,7 +84,8 @@ pub(super) struct Connection {
     unacked: VecDeque<Packet>,
     unacked_bytes: usize,
     pub(super) has_sent_close: bool,
-    /// Whether this side sent its `Close` before the peer's had arrived. That side remembers the connection (TIME-WAIT).
+    /// Whether this side sent its `Close` before the peer's had arrived.
+    /// That side remembers the connection (TIME-WAIT).
     pub(super) has_closed_first: bool,
 
     /// Sequence number of the peer's next segment.
@@ -96,7 +100,8 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// Creates a connection, and sends the first segment of its handshake: the answer to `peer_open`, or without one an `Open`.
+    /// Creates a connection, and sends the first segment of its handshake: the answer to `peer_open`, or
+    /// without one an `Open`.
     pub(super) fn new(
         endpoints: Endpoints,
         settings: Settings,
@@ -160,7 +165,8 @@ impl Connection {
 
     /// Handles a packet from the peer (RFC 9293, 3.10.7). Its data reaches the program in the next exchange.
     pub(super) fn receive(&mut self, packet: Packet, now: u64, outbox: &mut VecDeque<Packet>) {
-        // Each connection has sequence numbers of its own, so this is false for the packets of an earlier one with the same endpoints.
+        // Each connection has sequence numbers of its own, so this is false for the packets of an earlier one
+        // with the same endpoints.
         let is_ack_valid = (self.initial_seq + 1..=self.next_seq).contains(&packet.ack);
         let is_in_window =
             (self.expected_seq..=self.expected_seq + MAX_UNACKED_SEGMENTS).contains(&packet.seq);
@@ -181,12 +187,14 @@ impl Connection {
                     _ => ECONNRESET,
                 });
             }
-            // The reset may have overtaken data. The peer answers the acknowledgement with another one (RFC 5961, 3.2).
+            // The reset may have overtaken data.
+            // The peer answers the acknowledgement with another one (RFC 5961, 3.2).
             (_, PacketType::Reset) => self.is_ack_pending |= is_in_window,
             (Phase::Accepting, PacketType::Open) if packet.seq + 1 == self.expected_seq => {
                 self.retransmit(1, outbox)
             }
-            // If the peer has forgotten this connection, it answers the acknowledgement with a reset (RFC 9293, 3.5.1).
+            // If the peer has forgotten this connection, it answers the acknowledgement with a reset (RFC
+            // 9293, 3.5.1).
             (_, PacketType::Open) => self.is_ack_pending = true,
             (Phase::Opening | Phase::Accepting, _) if !is_ack_valid => outbox.push_back(packet.to_reset()),
             (Phase::Opening, PacketType::Accept) => {
@@ -218,7 +226,8 @@ impl Connection {
         }
     }
 
-    /// Moves data from and to the program, and sends what is due. Returns whether the program may see a change.
+    /// Moves data from and to the program, and sends what is due.
+    /// Returns whether the program may see a change.
     pub(super) fn exchange(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_changed = false;
         if self.phase == Phase::Established {
@@ -299,7 +308,8 @@ impl Connection {
         }
     }
 
-    /// Acknowledges segments in order while there is room, and writes their data to the program's socket. Returns whether it has changed.
+    /// Acknowledges segments in order while there is room, and writes their data to the program's socket.
+    /// Returns whether it has changed.
     fn deliver(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         self.split.expire(&self.undelivered, now);
         let mut has_changed = self.flush_undelivered();
@@ -320,7 +330,8 @@ impl Connection {
     }
 
     fn has_room_for_next_segment(&self) -> bool {
-        // Once its `Close` is acknowledged the peer may forget the connection, and reset it. By then the socket must have all data.
+        // Once its `Close` is acknowledged the peer may forget the connection, and reset it.
+        // By then the socket must have all data.
         let is_close = self
             .reorder_buffer
             .get(&self.expected_seq)
@@ -344,7 +355,8 @@ impl Connection {
         count > 0 || delivers_close
     }
 
-    /// Sends what the program has written, until the window is full. Returns whether that has made room in the program's socket.
+    /// Sends what the program has written, until the window is full.
+    /// Returns whether that has made room in the program's socket.
     fn send_new_data(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_read = false;
         while !self.has_sent_close && !self.is_window_full() {

@@ -67,7 +67,8 @@ impl Message {
         Message::read(transfer, 0, memory).unwrap_or_default()
     }
 
-    /// Reads the message of a transfer that has only one and no offset. Returns `None` for other transfers, and for invalid arguments.
+    /// Reads the message of a transfer that has only one and no offset.
+    /// Returns `None` for other transfers, and for invalid arguments.
     pub(crate) fn read_plain(transfer: Transfer, memory: &Memory) -> Option<Message> {
         let is_plain = transfer.offset.is_none() && !matches!(transfer.data, Data::Messages(..));
         is_plain
@@ -100,7 +101,8 @@ pub(crate) enum SyscallTimeout {
 }
 
 impl Syscall {
-    /// Returns the call's timeout pointer, and the nanoseconds per sub-second unit: 1 for a `timespec`, 1,000 for a `timeval`.
+    /// Returns the call's timeout pointer, and the nanoseconds per sub-second unit: 1 for a `timespec`, 1,000
+    /// for a `timeval`.
     fn timeout_address(&self) -> Option<(u64, u64)> {
         let (index, unit_nanos) = match self.row().timeout {
             Timeout::None | Timeout::Millis(_) => return None,
@@ -132,8 +134,8 @@ impl Syscall {
         SyscallTimeout::At(clock, nanos)
     }
 
-    /// Moves the call's deadline far into the future until the result is dropped. The kernel compares it with the real clock, which may
-    /// be ahead of the node's.
+    /// Moves the call's deadline far into the future until the result is dropped.
+    /// The kernel compares it with the real clock, which may be ahead of the node's.
     pub(crate) fn hide_deadline(&self, memory: &Memory) -> Option<BorrowedBytes> {
         const FAR_SECONDS: u64 = 1 << 33;
         if !matches!(self.row().timeout, Timeout::Deadline(..)) || self.timeout_error(memory).is_some() {
@@ -151,7 +153,8 @@ impl Syscall {
         }
     }
 
-    /// Returns the address to which the call writes its remaining time, and the nanoseconds per sub-second unit.
+    /// Returns the address to which the call writes its remaining time, and the nanoseconds per sub-second
+    /// unit.
     pub(crate) fn remaining_time_address(&self) -> Option<(u64, u64)> {
         match self.row().timeout {
             Timeout::Sleep(index) => {

@@ -1,10 +1,11 @@
 //! Finds out whether a thread runs in a cycle, and brings it to one fixed state of that cycle.
 //!
-//! While a thread runs, no other changes its memory. So if its registers and the memory that it touches repeat, it spins until another
-//! thread acts, and the number of rounds is invisible. The search begins at a random instruction, but its result depends only on the cycle.
+//! While a thread runs, no other changes its memory. So if its registers and the memory that it touches
+//! repeat, it spins until another thread acts, and the number of rounds is invisible. The search begins at a
+//! random instruction, but its result depends only on the cycle.
 //!
-//! The plain version steps through every instruction. But Redis counts to a million in each round, so an inner loop runs at full speed
-//! to a breakpoint on one of its exits.
+//! The plain version steps through every instruction. But Redis counts to a million in each round, so an
+//! inner loop runs at full speed to a breakpoint on one of its exits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,16 +19,19 @@ use super::tracee::{RESTART_ALWAYS, TraceStop, Tracee};
 use super::watchdog::Watchdog;
 use crate::system::proc::read_cpu_time_and_wait;
 
-/// Number of times that an instruction is stepped in a round before it may be skipped. So lower counts are exact.
+/// Number of times that an instruction is stepped in a round before it may be skipped.
+/// So lower counts are exact.
 const EXACT_VISITS: u32 = 4;
 
-/// Number of successive steps through instructions that may be skipped after which they count as an inner loop.
+/// Number of successive steps through instructions that may be skipped after which they count as an inner
+/// loop.
 const STEPS_BEFORE_SKIP: u32 = 12;
 
 /// CPU time of the thread after which a search gives up on an inner loop.
 const MAX_SKIPPED_TIME: Duration = Duration::from_millis(300);
 
-/// Number of bytes on each side of the stack pointer that belong to a state. Unoptimised code keeps its counters there.
+/// Number of bytes on each side of the stack pointer that belong to a state.
+/// Unoptimised code keeps its counters there.
 const NEAR_STACK_BYTES: u64 = 128;
 
 /// The bits of RFLAGS that instructions compute, and the direction flag.
@@ -35,7 +39,8 @@ const PROGRAM_FLAGS: u64 = 0xcd5;
 
 const BREAKPOINT: u8 = 0xcc;
 
-/// The words that a cycle touches, by their addresses, with the values of one moment. A word that is not mapped has none.
+/// The words that a cycle touches, by their addresses, with the values of one moment.
+/// A word that is not mapped has none.
 #[derive(Debug, Default)]
 pub(crate) struct Footprint(BTreeMap<u64, Option<u64>>);
 
@@ -97,8 +102,8 @@ struct Round {
 impl Round {
     /// Returns the states of a whole cycle at which its thread may rest, the best first.
     ///
-    /// A loop that polls under a lock should rest before it takes that, and the word of a free lock is usually the lowest. Any other
-    /// loop rests at its rarest instruction.
+    /// A loop that polls under a lock should rest before it takes that, and the word of a free lock is
+    /// usually the lowest. Any other loop rests at its rarest instruction.
     fn list_resting_states(&self) -> Vec<State> {
         let count = |state: &State| self.sites[&state.address].visit_count;
         let is_unique = |state: &State| self.states[state] == 1;
@@ -129,7 +134,8 @@ impl Round {
     }
 }
 
-/// A search in a thread that is stopped outside any call, has no signal to receive, and neither blocks nor ignores SIGTRAP.
+/// A search in a thread that is stopped outside any call, has no signal to receive, and neither blocks nor
+/// ignores SIGTRAP.
 pub(crate) struct CycleSearch<'a> {
     tracee: Tracee,
     memory: &'a Memory,
@@ -152,8 +158,9 @@ impl<'a> CycleSearch<'a> {
         CycleSearch { tracee, memory, watchdog, max_steps, cpu_deadline, exit: None }
     }
 
-    /// Brings the thread to a resting state of its cycle, and returns the memory that can end that cycle. `choice` is the index of the
-    /// state, and wraps around. Without a cycle, the thread has only computed a little further.
+    /// Brings the thread to a resting state of its cycle, and returns the memory that can end that cycle.
+    /// `choice` is the index of the state, and wraps around. Without a cycle, the thread has only computed a
+    /// little further.
     pub(crate) fn bring_to_rest(&mut self, choice: usize) -> Option<Footprint> {
         let mut seen = IndexSet::default();
         self.run_until(|state| !seen.insert(state))?;
@@ -259,7 +266,8 @@ impl<'a> CycleSearch<'a> {
         self.read_state().filter(|state| exits.contains(&state.address))
     }
 
-    /// Resumes the thread until it has a SIGTRAP. After any other stop, it is left so that the same happens when it continues.
+    /// Resumes the thread until it has a SIGTRAP.
+    /// After any other stop, it is left so that the same happens when it continues.
     fn run_to_trap(&mut self, resume: fn(&mut Self) -> TraceStop) -> Option<()> {
         loop {
             match resume(self) {

@@ -1,6 +1,8 @@
-//! Tells which memory an instruction of x86-64 may touch, and where it may continue (Intel's manual, volume 2, chapter 2).
+//! Tells which memory an instruction of x86-64 may touch, and where it may continue (Intel's manual, volume
+//! 2, chapter 2).
 //!
-//! This is no disassembler. It knows only where the operand is encoded, and names more memory than is used where that is simpler.
+//! This is no disassembler.
+//! It knows only where the operand is encoded, and names more memory than is used where that is simpler.
 
 use nix::libc::user_regs_struct;
 
@@ -16,7 +18,8 @@ pub(super) struct Instruction {
     pub(super) words: Vec<u64>,
     /// The address of its operand, if it changes that atomically.
     pub(super) atomic_operand: Option<u64>,
-    /// The places that it may lead to without going there now: both sides of a branch, or the return from a call.
+    /// The places that it may lead to without going there now: both sides of a branch, or the return from a
+    /// call.
     pub(super) continuations: Vec<u64>,
     /// Whether a register chooses where it jumps.
     pub(super) is_computed_jump: bool,
@@ -68,7 +71,8 @@ impl Head {
         Some(Head { map, opcode, length: head.length + escape_bytes + 1, ..head })
     }
 
-    /// Returns whether the instruction enters the kernel, shows that it is stepped, or touches memory that its operand does not name.
+    /// Returns whether the instruction enters the kernel, shows that it is stepped, or touches memory that
+    /// its operand does not name.
     fn is_opaque(&self, modrm: u8) -> bool {
         match (self.map, self.opcode) {
             // EVEX and REX2; flags; absolute addresses and strings; frames, far returns and interrupts.
@@ -102,7 +106,8 @@ impl Head {
 struct Operand {
     /// `None` for a register.
     address: Option<u64>,
-    /// Whether the address counts from the end of the instruction. It is then too low by the length of an immediate value.
+    /// Whether the address counts from the end of the instruction.
+    /// It is then too low by the length of an immediate value.
     is_relative: bool,
     /// Number of bytes in the instruction up to here.
     end: u64,

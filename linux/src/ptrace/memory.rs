@@ -84,7 +84,8 @@ impl Memory {
         Ok(Memory { pid: Pid::this(), file: Arc::new(File::open("/proc/self/mem")?) })
     }
 
-    /// Reads a string that ends with a zero byte, such as a path. Returns `None` if it is longer than PATH_MAX.
+    /// Reads a string that ends with a zero byte, such as a path.
+    /// Returns `None` if it is longer than PATH_MAX.
     pub(crate) fn read_string(&self, address: u64) -> Option<Vec<u8>> {
         const PATH_MAX: usize = 4_096;
         let (mut text, mut chunk) = (Vec::new(), [0; 256]);
@@ -189,7 +190,8 @@ impl Memory {
         is_valid.then(nanos).ok_or(nix::libc::EINVAL)
     }
 
-    /// Reads a `timespec` (`unit_nanos` is 1) or a `timeval` (`unit_nanos` is 1,000), and returns it in nanoseconds.
+    /// Reads a `timespec` (`unit_nanos` is 1) or a `timeval` (`unit_nanos` is 1,000), and returns it in
+    /// nanoseconds.
     pub(crate) fn read_nanos(&self, address: u64, unit_nanos: u64) -> Option<u64> {
         let [seconds, fraction] = self.read_words(address, 2).ok()?[..] else { return None };
         // The fields are signed. Negative values count as 0.

@@ -1,4 +1,5 @@
-//! Signals of a traced process: which thread receives one, whether one is pending for a stopped thread, and the kernel's records of them.
+//! Signals of a traced process: which thread receives one, whether one is pending for a stopped thread, and
+//! the kernel's records of them.
 
 use std::io;
 
@@ -88,7 +89,8 @@ impl Signals {
     }
 }
 
-/// A `siginfo_t` (sigaction(2)) as 32-bit words: the signal, an errno, the code, padding, and then fields that depend on the code.
+/// A `siginfo_t` (sigaction(2)) as 32-bit words: the signal, an errno, the code, padding, and then fields
+/// that depend on the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SignalInfo([i32; 32]);
 
@@ -117,7 +119,8 @@ impl SignalInfo {
         Some(SignalInfo(std::array::from_fn(|index| i32::from_le_bytes(bytes.as_chunks().0[index]))))
     }
 
-    /// Copies a record of this process. The crate `libc` offers most fields only to `unsafe` code, so they are read through /proc.
+    /// Copies a record of this process.
+    /// The crate `libc` offers most fields only to `unsafe` code, so they are read through /proc.
     pub(crate) fn from_own(info: &libc::siginfo_t) -> Option<SignalInfo> {
         let address = std::ptr::from_ref(std::hint::black_box(info)).expose_provenance();
         SignalInfo::read(&Memory::of_simulator().ok()?, address as u64)
@@ -157,7 +160,8 @@ impl SignalInfo {
         self.signal() == SIGCHLD && (libc::CLD_EXITED..=libc::CLD_CONTINUED).contains(&self.code())
     }
 
-    /// In a record about a child, clears its real CPU times, and sets the signal that has ended it, if that is given.
+    /// In a record about a child, clears its real CPU times, and sets the signal that has ended it, if that
+    /// is given.
     pub(crate) fn hide_child_details(&mut self, exit_signal: Option<i32>) {
         if self.is_about_child() {
             self.0[SignalInfo::CHILD_STATUS + 1..].fill(0);
@@ -192,7 +196,8 @@ impl SignalAction {
     }
 }
 
-/// Builds a call that queues a signal for the process or one of its threads. `info_address` is the address of its `siginfo_t`.
+/// Builds a call that queues a signal for the process or one of its threads.
+/// `info_address` is the address of its `siginfo_t`.
 pub(crate) fn queue_signal(pid: i32, recipient: Recipient, signal: i32, info_address: u64) -> Syscall {
     let [pid, signal] = [pid, signal].map(|number| u64::from(number.cast_unsigned()));
     match recipient {

@@ -1,6 +1,7 @@
 //! A traced thread: its ptrace stops, its registers, and the injection of system calls.
 //!
-//! Requests fail only if the thread has been killed. Such errors are ignored, because the next wait reports the end of the thread.
+//! Requests fail only if the thread has been killed.
+//! Such errors are ignored, because the next wait reports the end of the thread.
 
 use std::io;
 use std::mem::offset_of;
@@ -48,7 +49,8 @@ pub(crate) enum TraceStop {
     Exited(ExitStatus),
 }
 
-/// The ptrace options: report exec, new threads and processes, and trapped calls; kill the traced processes if the simulator ends.
+/// The ptrace options: report exec, new threads and processes, and trapped calls; kill the traced processes
+/// if the simulator ends.
 const OPTIONS: Options = Options::PTRACE_O_TRACEEXEC
     .union(Options::PTRACE_O_TRACECLONE)
     .union(Options::PTRACE_O_TRACEFORK)
@@ -73,7 +75,8 @@ const SYSCALL_INSTRUCTION_BYTES: u64 = 2;
 /// Size of the x86-64 red zone: the bytes below the stack pointer that the program may be using.
 const RED_ZONE_BYTES: u64 = 128;
 
-/// Returns whether a thread is stopped before the kernel has begun its system call. At that point `rax` holds -ENOSYS.
+/// Returns whether a thread is stopped before the kernel has begun its system call.
+/// At that point `rax` holds -ENOSYS.
 pub(crate) fn is_at_entry(registers: &user_regs_struct) -> bool {
     registers.orig_rax.cast_signed() >= 0 && registers.rax.cast_signed() == -i64::from(libc::ENOSYS)
 }
@@ -113,7 +116,8 @@ impl Tracee {
         let Some(signal) = status.stopping_signal() else {
             return TraceStop::Exited(ExitStatus::from_raw(status.as_raw()));
         };
-        // The upper bits of the status hold the ptrace event. PTRACE_O_TRACESYSGOOD marks syscall stops with 0x80.
+        // The upper bits of the status hold the ptrace event.
+        // PTRACE_O_TRACESYSGOOD marks syscall stops with 0x80.
         match status.as_raw() >> 16 {
             0 if signal == libc::SIGTRAP | 0x80 => TraceStop::Syscall,
             0 => TraceStop::Signal(signal),
@@ -143,7 +147,8 @@ impl Tracee {
         _ = ptrace::syscall(self.pid(), Signal::try_from(signal).ok());
     }
 
-    /// Executes one instruction if `signal` is 0, and otherwise enters the handler of that standard signal. The thread stops with SIGTRAP.
+    /// Executes one instruction if `signal` is 0, and otherwise enters the handler of that standard signal.
+    /// The thread stops with SIGTRAP.
     pub(crate) fn step(self, signal: i32) -> TraceStop {
         _ = ptrace::step(self.pid(), Signal::try_from(signal).ok());
         self.wait()
@@ -181,7 +186,8 @@ impl Tracee {
         _ = ptrace::write_user(self.pid(), offset as ptrace::AddressType, value);
     }
 
-    /// Sets the result of the thread's system call. Also sets the call number to -1, so that the kernel neither begins nor restarts it.
+    /// Sets the result of the thread's system call.
+    /// Also sets the call number to -1, so that the kernel neither begins nor restarts it.
     pub(crate) fn set_result(self, result: i64) {
         self.set_register(offset_of!(user_regs_struct, rax), result);
         self.set_register(offset_of!(user_regs_struct, orig_rax), -1);
@@ -201,7 +207,8 @@ impl Tracee {
         self.set_registers(registers);
     }
 
-    /// Makes sure that the kernel repeats an interrupted call from its beginning, unless a signal handler runs.
+    /// Makes sure that the kernel repeats an interrupted call from its beginning, unless a signal handler
+    /// runs.
     pub(crate) fn prepare_restart(self, registers: &user_regs_struct) {
         if matches!(registers.rax.cast_signed(), INTERRUPTED | RESTART_WITH_REAL_DEADLINE) {
             self.set_restart_code(RESTART_WITHOUT_HANDLER);
@@ -213,15 +220,16 @@ impl Tracee {
         self.set_register(offset_of!(user_regs_struct, rax), code);
     }
 
-    /// Skips the thread's system call for now, and marks it as interrupted with `code`, so that the kernel restarts it when the thread
-    /// resumes. Does nothing if the call has begun.
+    /// Skips the thread's system call for now, and marks it as interrupted with `code`, so that the kernel
+    /// restarts it when the thread resumes. Does nothing if the call has begun.
     pub(crate) fn postpone_call(self, code: i64) {
         let Some(registers) = self.registers().filter(is_at_entry) else { return };
         self.set_result(0);
         self.stop_outside_call(user_regs_struct { rax: code.cast_unsigned(), ..registers });
     }
 
-    /// Moves the thread from a syscall stop to a PTRACE_INTERRUPT stop, then sets its registers. From there the kernel can restart a call.
+    /// Moves the thread from a syscall stop to a PTRACE_INTERRUPT stop, then sets its registers.
+    /// From there the kernel can restart a call.
     fn stop_outside_call(self, registers: user_regs_struct) {
         self.interrupt();
         self.resume(0);
@@ -229,17 +237,20 @@ impl Tracee {
         self.set_registers(registers);
     }
 
-    /// Returns the address of `length` unused bytes on the thread's stack, aligned to 16. They are free only while the thread is stopped.
+    /// Returns the address of `length` unused bytes on the thread's stack, aligned to 16.
+    /// They are free only while the thread is stopped.
     pub(crate) fn scratch_address(self, length: usize) -> u64 {
         self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE_BYTES - length as u64) & !15)
     }
 
-    /// Puts `data` below the thread's stack. What lies there is restored, because the stacks of Go and of coroutines are tiny and adjacent.
+    /// Puts `data` below the thread's stack.
+    /// What lies there is restored, because the stacks of Go and of coroutines are tiny and adjacent.
     pub(crate) fn put_on_stack(self, memory: &Memory, data: &[u8]) -> io::Result<BorrowedBytes> {
         memory.borrow_bytes(self.scratch_address(data.len()), data)
     }
 
-    /// Returns whether the thread stands just behind a `syscall` instruction. A thread that spins may stand anywhere.
+    /// Returns whether the thread stands just behind a `syscall` instruction.
+    /// A thread that spins may stand anywhere.
     pub(crate) fn is_behind_call(self, memory: &Memory) -> bool {
         let code = self
             .registers()
@@ -247,7 +258,8 @@ impl Tracee {
         code.is_some_and(|code| code == [0x0f, 0x05])
     }
 
-    /// Injects `call` into a thread that is stopped in a system call. The original call is left as interrupted, ready to restart.
+    /// Injects `call` into a thread that is stopped in a system call.
+    /// The original call is left as interrupted, ready to restart.
     ///
     /// # Errors
     /// The error of the call, or an error if the thread has ended.
@@ -270,7 +282,8 @@ fn rewind_to_syscall(registers: user_regs_struct) -> user_regs_struct {
     user_regs_struct { rax: orig_rax, orig_rax: u64::MAX, rip: rip - SYSCALL_INSTRUCTION_BYTES, ..registers }
 }
 
-/// A single-threaded process that is held just before a system call. Other calls can be injected in the meantime.
+/// A single-threaded process that is held just before a system call.
+/// Other calls can be injected in the meantime.
 #[derive(Debug)]
 pub(crate) struct StoppedBeforeCall {
     pub(crate) tracee: Tracee,

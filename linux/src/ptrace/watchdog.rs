@@ -1,7 +1,9 @@
-//! Ends the tracer's wait for a thread that does not stop by itself, because the thread computes or blocks in an untrapped system call.
+//! Ends the tracer's wait for a thread that does not stop by itself, because the thread computes or blocks in
+//! an untrapped system call.
 //!
-//! waitpid(2) has no timeout. So a background thread periodically checks all tracers, and sends SIGSTOP to a process that a tracer has been
-//! waiting for too long. The tracer discards this signal and completes any call that it has cut short, so the program notices nothing.
+//! waitpid(2) has no timeout. So a background thread periodically checks all tracers, and sends SIGSTOP to a
+//! process that a tracer has been waiting for too long. The tracer discards this signal and completes any
+//! call that it has cut short, so the program notices nothing.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -18,11 +20,12 @@ use crate::system::proc::{list_threads, read_thread_state};
 /// Real time until the next check, after one that a tracer has needed.
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(3);
 
-/// Limits the real time between two checks. The plain version always uses the shortest interval; but most checks then stop a thread that
-/// is about to stop anyway, or that only waits for a processor.
+/// Limits the real time between two checks. The plain version always uses the shortest interval; but most
+/// checks then stop a thread that is about to stop anyway, or that only waits for a processor.
 const LONGEST_INTERVAL: Duration = Duration::from_millis(24);
 
-/// Each check that no tracer has needed lengthens the interval by one part in this many. So it stays short while threads block often.
+/// Each check that no tracer has needed lengthens the interval by one part in this many.
+/// So it stays short while threads block often.
 const BACKOFF_PARTS: u32 = 32;
 
 /// Limits how long a running call is left alone: 2 to this power checks, at least 3 s.
@@ -81,7 +84,8 @@ impl Watchdog {
         self.shared.current.store(self.wait_count << 32 | tracee.0 as u64, Ordering::SeqCst);
         let stop = tracee.wait();
         self.shared.current.store(0, Ordering::SeqCst);
-        // A thread that stops at every call reports the exit of the interrupted one first, and the signal only in the next wait.
+        // A thread that stops at every call reports the exit of the interrupted one first, and the signal
+        // only in the next wait.
         if stop == TraceStop::Syscall
             && self.found_asleep()
             && tracee.registers().as_ref().is_some_and(would_block)
@@ -94,12 +98,14 @@ impl Watchdog {
         stop
     }
 
-    /// Returns whether the thread was asleep in a system call during the last wait. No other thread of the node runs, so it was blocked.
+    /// Returns whether the thread was asleep in a system call during the last wait.
+    /// No other thread of the node runs, so it was blocked.
     pub(crate) fn found_asleep(&self) -> bool {
         self.shared.last_asleep.load(Ordering::SeqCst) >> 32 == self.wait_count & u64::from(u32::MAX)
     }
 
-    /// Gives a call that the watchdog has aborted twice as much time for its next try. Some calls undo their work if they are interrupted.
+    /// Gives a call that the watchdog has aborted twice as much time for its next try.
+    /// Some calls undo their work if they are interrupted.
     pub(crate) fn extend_next_wait(&mut self) {
         self.restart_count = (self.restart_count + 1).min(MAX_PATIENCE_DOUBLINGS);
         self.shared.patience.store(1 << self.restart_count, Ordering::Relaxed);
@@ -135,7 +141,8 @@ fn run_watchdog() {
 }
 
 impl WatchedWait {
-    /// Interrupts the tracee if the tracer has been in the same waitpid(2) call since the last check. Returns false if the tracer is gone.
+    /// Interrupts the tracee if the tracer has been in the same waitpid(2) call since the last check.
+    /// Returns false if the tracer is gone.
     fn interrupt_if_stalled(&mut self) -> bool {
         let Some(shared) = self.shared.upgrade() else { return false };
         let wait = shared.current.load(Ordering::SeqCst);
@@ -156,7 +163,8 @@ impl WatchedWait {
             _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
         }
         if is_stuck && self.stalled_checks > 1 {
-            // The thread may be in an exit or exec. The kernel reports those only once its siblings are reaped.
+            // The thread may be in an exit or exec.
+            // The kernel reports those only once its siblings are reaped.
             let siblings = list_threads(thread).into_iter().skip(1);
             let zombies = siblings.filter(|sibling| *sibling != thread && read_thread_state(*sibling) == 'Z');
             zombies.for_each(|zombie| Tracee(zombie).reap());

@@ -1,8 +1,9 @@
 //! System calls that may block in the kernel, such as `read`, `epoll_wait` or `wait4`.
 //!
-//! The tracer asks the kernel to interrupt the thread, and only then lets the call begin. A call that can complete does so. A call that
-//! would block returns as if a signal had arrived, and the kernel restarts it when the thread is resumed. So no thread ever sleeps in the
-//! kernel, no real timeout expires, and the tracer need not know what a call waits for. Where it does know, it saves stops (`readiness`).
+//! The tracer asks the kernel to interrupt the thread, and only then lets the call begin. A call that can
+//! complete does so. A call that would block returns as if a signal had arrived, and the kernel restarts it
+//! when the thread is resumed. So no thread ever sleeps in the kernel, no real timeout expires, and the
+//! tracer need not know what a call waits for. Where it does know, it saves stops (`readiness`).
 
 use nix::libc::{self, EAGAIN};
 
@@ -17,7 +18,8 @@ use crate::ptrace::memory::{NANOS_PER_SECOND, encode_words};
 use crate::ptrace::tracee::{RESTART_ALWAYS, TraceStop, would_block};
 use crate::table::{Awaited, Syscall};
 
-/// Records `call` as the thread's pending call and returns it. If a call is pending already, this is a retry, which keeps its deadline.
+/// Records `call` as the thread's pending call and returns it.
+/// If a call is pending already, this is a retry, which keeps its deadline.
 pub(super) fn begin_call(node: &mut Node, id: ThreadId, call: Syscall) -> PendingCall {
     if let Some(pending) = node.scheduler.thread(id).pending {
         return pending;
@@ -29,8 +31,9 @@ pub(super) fn begin_call(node: &mut Node, id: ThreadId, call: Syscall) -> Pendin
     *node.scheduler.thread(id).pending.insert(pending)
 }
 
-/// Lets the kernel attempt a thread's pending call, without blocking. The thread must be stopped at the entry of that call.
-/// The call ends in one of four ways: as an empty poll, blocked, partly transferred, or complete.
+/// Lets the kernel attempt a thread's pending call, without blocking. The thread must be stopped at the entry
+/// of that call. The call ends in one of four ways: as an empty poll, blocked, partly transferred, or
+/// complete.
 pub(super) fn attempt_call(node: &mut Node, id: ThreadId) -> Action {
     if let Some(action) = follow_forecast(node, id) {
         return action;
@@ -82,7 +85,8 @@ pub(super) fn attempt_call(node: &mut Node, id: ThreadId) -> Action {
     if found_nothing { count_poll(node, id) } else { Action::Continue }
 }
 
-/// Gives a blocked call the deadline of its socket's SO_RCVTIMEO or SO_SNDTIMEO. Such a call is interrupted with EINTR.
+/// Gives a blocked call the deadline of its socket's SO_RCVTIMEO or SO_SNDTIMEO.
+/// Such a call is interrupted with EINTR.
 pub(super) fn adopt_socket_timeout(node: &mut Node, id: ThreadId, call: &Syscall) {
     let has_deadline = node.scheduler.thread(id).pending.is_some_and(|pending| pending.deadline.is_some());
     let Some(option) = call.timeout_option().filter(|_| !has_deadline) else { return };
@@ -109,7 +113,8 @@ pub(super) fn read_socket_option(node: &mut Node, id: ThreadId, fd: u64, option:
     memory.read_words(value.address, 2).ok()?.try_into().ok()
 }
 
-/// Records an unsuccessful poll. The thread yields or, after too many polls, sleeps so that virtual time advances.
+/// Records an unsuccessful poll.
+/// The thread yields or, after too many polls, sleeps so that virtual time advances.
 pub(super) fn count_poll(node: &mut Node, id: ThreadId) -> Action {
     // The thread may be waiting for another, which sleeps until then because it has read the clock too often.
     if let Some(deadline) = node.process(id).clock.throttle_deadline() {
@@ -129,7 +134,8 @@ pub(super) fn end_empty_poll(node: &mut Node, id: ThreadId, call: &Syscall) -> A
     count_poll(node, id)
 }
 
-/// Clears a thread's pending call. After a transfer in several parts, the program gets its original arguments and the total byte count.
+/// Clears a thread's pending call.
+/// After a transfer in several parts, the program gets its original arguments and the total byte count.
 pub(crate) fn end_call(node: &mut Node, id: ThreadId, result: i64) {
     let (now, thread) = (node.scheduler.now, node.scheduler.thread(id));
     (thread.stops_at_next_call, thread.has_blocked_in_kernel) = (false, false);
@@ -156,7 +162,8 @@ pub(super) fn abort_call(node: &mut Node, id: ThreadId) {
     end_call(node, id, 0);
 }
 
-/// Ends a thread's pending call at its deadline. A partial transfer returns its byte count; any other call returns as timed out.
+/// Ends a thread's pending call at its deadline.
+/// A partial transfer returns its byte count; any other call returns as timed out.
 pub(crate) fn time_out(node: &mut Node, id: ThreadId) -> Action {
     let Some(pending) = node.scheduler.thread(id).pending else { return Action::Continue };
     if pending.bytes_done > 0 {
@@ -169,7 +176,8 @@ pub(crate) fn time_out(node: &mut Node, id: ThreadId) -> Action {
     Action::Return(pending.call.complete_as_timed_out(&node.process(id).memory))
 }
 
-/// Writes the remaining virtual time to the program, for calls that report it, such as nanosleep(2) and select(2).
+/// Writes the remaining virtual time to the program, for calls that report it, such as nanosleep(2) and
+/// select(2).
 pub(super) fn write_remaining_time(node: &mut Node, id: ThreadId, pending: &PendingCall) {
     let Some((address, unit_nanos)) = pending.call.remaining_time_address() else { return };
     let Some(deadline) = pending.deadline else { return };

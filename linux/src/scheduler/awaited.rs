@@ -8,7 +8,8 @@ use rustix::event::PollFlags;
 use crate::ptrace::memory::Memory;
 use crate::table::{Awaited, Syscall};
 
-/// Maximum number of descriptors in a poll(2) or select(2) call that are decoded. Copying more costs more than a retry of the call.
+/// Maximum number of descriptors in a poll(2) or select(2) call that are decoded.
+/// Copying more costs more than a retry of the call.
 const MAX_POLLED_FILES: usize = 64;
 
 /// Number of descriptors that an `fd_set` holds (FD_SETSIZE).
@@ -17,7 +18,8 @@ const MAX_SELECTED_FD: u64 = 1_024;
 /// Number of descriptors for which the table of every process has room (NR_OPEN_DEFAULT in Linux).
 const MIN_DESCRIPTOR_TABLE_SIZE: u32 = 64;
 
-/// For the three sets of select(2), the events that put a descriptor into the result (`fs/select.c` in Linux).
+/// For the three sets of select(2), the events that put a descriptor into the result (`fs/select.c` in
+/// Linux).
 const SELECT_EVENTS: [PollFlags; 3] = [
     PollFlags::IN
         .union(PollFlags::RDNORM)
@@ -57,7 +59,8 @@ impl Syscall {
         self.read_fd() == Some(0) || (self.is_file_poll() && !self.is_pure_sleep())
     }
 
-    /// Returns the call's result after a timeout. For select(2), also clears the descriptor sets, as the kernel would.
+    /// Returns the call's result after a timeout.
+    /// For select(2), also clears the descriptor sets, as the kernel would.
     pub(super) fn complete_as_timed_out(&self, memory: &Memory) -> i64 {
         let errno = match self.awaited() {
             Awaited::Peer => libc::EINPROGRESS,
@@ -78,7 +81,8 @@ impl Syscall {
         }
     }
 
-    /// Returns the files that the call waits for, or `None` if they are unknown. A call that only waits for a signal has none.
+    /// Returns the files that the call waits for, or `None` if they are unknown.
+    /// A call that only waits for a signal has none.
     pub(crate) fn interests(&self, memory: &Memory) -> Option<Vec<Interest>> {
         let first_file = |events| Some(vec![Interest { fd: self.arguments[0] as i32, events }]);
         match self.awaited() {
@@ -105,8 +109,8 @@ impl Syscall {
         self.arguments[1..4].iter().copied().zip(SELECT_EVENTS).filter(|(address, _)| *address != 0)
     }
 
-    /// Returns the number of descriptors that a select(2) call covers. Linux limits it to the size of the descriptor table, so a program
-    /// may pass a number that is larger than its sets.
+    /// Returns the number of descriptors that a select(2) call covers. Linux limits it to the size of the
+    /// descriptor table, so a program may pass a number that is larger than its sets.
     fn count_selected_fds(&self, memory: &Memory) -> u32 {
         match self.arguments[0] as u32 {
             count @ ..=MIN_DESCRIPTOR_TABLE_SIZE => count,
@@ -131,8 +135,9 @@ impl Syscall {
         (interests.len() <= MAX_POLLED_FILES).then_some(interests)
     }
 
-    /// Writes the result of a poll(2) or select(2) call to the program's memory, and returns the call's return value.
-    /// `events` has the events that have occurred for each of the call's [`interests`](Syscall::interests).
+    /// Writes the result of a poll(2) or select(2) call to the program's memory, and returns the call's
+    /// return value. `events` has the events that have occurred for each of the call's
+    /// [`interests`](Syscall::interests).
     pub(super) fn complete_poll(&self, memory: &Memory, events: &[(Interest, PollFlags)]) -> Option<i64> {
         if self.awaited() == Awaited::Poll {
             let (mut entries, mut occurred) = (self.read_poll_entries(memory)?, events.iter());
@@ -144,7 +149,8 @@ impl Syscall {
             memory.write_words(self.arguments[0], &entries).ok()?;
             return Some(events.iter().filter(|(_, occurred)| !occurred.is_empty()).count() as i64);
         }
-        // select(2) ignores some events that poll(2) always reports, such as a hang-up for the set of writable files.
+        // select(2) ignores some events that poll(2) always reports, such as a hang-up for the set of
+        // writable files.
         let ready = || events.iter().filter(|(interest, occurred)| interest.events.intersects(*occurred));
         let ready_count = Some(ready().count() as i64).filter(|count| *count > 0)?;
         for (address, set_events) in self.select_sets() {

@@ -91,7 +91,8 @@ impl<'a> Caller<'a> {
         self.node.scheduler.threads[&self.id].pending.is_some_and(|pending| pending.bytes_done > 0)
     }
 
-    /// Lets the kernel carry out the call. It is attempted if it may block or has ids, unless only a disk or sockets have trapped it.
+    /// Lets the kernel carry out the call.
+    /// It is attempted if it may block or has ids, unless only a disk or sockets have trapped it.
     pub(crate) fn leave_to_kernel(&mut self) -> Action {
         let row = self.call.row();
         let has_ids = !row.id_inputs.is_empty() || !row.id_outputs.is_empty();
@@ -121,7 +122,8 @@ impl<'a> Caller<'a> {
         attempt_with_real_ids(self.node, self.id)
     }
 
-    /// Like `attempt_now`, but without a forecast, so a call that completes has written its results when this returns.
+    /// Like `attempt_now`, but without a forecast, so a call that completes has written its results when this
+    /// returns.
     pub(crate) fn attempt_in_kernel(&mut self) -> Action {
         self.node.scheduler.thread(self.id).has_blocked_in_kernel = true;
         self.attempt_now()
@@ -137,7 +139,8 @@ impl<'a> Caller<'a> {
         self.place_on_stack(call, replacements).map_or_else(fail, |(call, _stack)| self.attempt_instead(call))
     }
 
-    /// Lets the kernel carry out `call` in place of the thread's own, which must not block. The thread keeps its arguments.
+    /// Lets the kernel carry out `call` in place of the thread's own, which must not block.
+    /// The thread keeps its arguments.
     pub(crate) fn execute(&mut self, call: Syscall) -> Executed {
         if call != self.call {
             self.tracee.replace_call(&call);
@@ -162,7 +165,8 @@ impl<'a> Caller<'a> {
         self.execute(call)
     }
 
-    /// Puts replacements on the thread's stack, each followed by a zero byte. Returns the call that points to them, and that memory.
+    /// Puts replacements on the thread's stack, each followed by a zero byte.
+    /// Returns the call that points to them, and that memory.
     pub(crate) fn place_on_stack(
         &self,
         mut call: Syscall,
@@ -179,7 +183,8 @@ impl<'a> Caller<'a> {
         Ok((call, stack))
     }
 
-    /// Lets the thread make another call that cannot block, and returns its result. Its own call begins again unless it gets a result.
+    /// Lets the thread make another call that cannot block, and returns its result.
+    /// Its own call begins again unless it gets a result.
     pub(crate) fn run_undisturbed(&mut self, call: &Syscall) -> i64 {
         run_undisturbed(self.node, self.id, call)
     }
@@ -194,14 +199,16 @@ impl<'a> Caller<'a> {
         self.memory().write_words(address, words).map_or(fail(EFAULT), |()| Action::Return(0))
     }
 
-    /// Returns a result to a thread that has read a clock. If it spins on the clock, it sleeps until the node's time has caught up.
+    /// Returns a result to a thread that has read a clock.
+    /// If it spins on the clock, it sleeps until the node's time has caught up.
     pub(crate) fn return_or_sleep(&mut self, result: i64) -> Action {
         let Some(deadline) = self.process().clock.throttle_deadline() else { return Action::Return(result) };
         self.tracee.set_result(result);
         self.node.scheduler.wait(self.id, WaitKind::Throttled, Some(deadline))
     }
 
-    /// Returns the result of an emulated call that may have waited, or have transferred a part of its data. EAGAIN counts as a poll.
+    /// Returns the result of an emulated call that may have waited, or have transferred a part of its data.
+    /// EAGAIN counts as a poll.
     pub(crate) fn complete(&mut self, result: i64) -> Action {
         if result >= 0 && !self.has_partial_result() {
             return Action::Return(result);
@@ -211,7 +218,8 @@ impl<'a> Caller<'a> {
         if result == -i64::from(EAGAIN) { count_poll(self.node, self.id) } else { Action::Continue }
     }
 
-    /// Records the call as pending, with a timeout that does not come from its arguments. A retry keeps its deadline.
+    /// Records the call as pending, with a timeout that does not come from its arguments.
+    /// A retry keeps its deadline.
     pub(crate) fn begin_with_timeout(&mut self, timeout_nanos: Option<u64>) {
         let deadline = timeout_nanos.map(|nanos| self.now().saturating_add(nanos));
         self.node.scheduler.thread(self.id).pending.get_or_insert(PendingCall::new(self.call, deadline));

@@ -1,7 +1,9 @@
-//! Keeps the file of a waiting call open when another thread closes its descriptor, as the kernel does (close(2)).
+//! Keeps the file of a waiting call open when another thread closes its descriptor, as the kernel does
+//! (close(2)).
 //!
-//! A blocked call is retried by descriptor, and would otherwise fail, or get the data of the next file with that number. So the file moves to
-//! a high descriptor before the close, the call goes on with that one, and it is closed when the call has ended.
+//! A blocked call is retried by descriptor, and would otherwise fail, or get the data of the next file with
+//! that number. So the file moves to a high descriptor before the close, the call goes on with that one, and
+//! it is closed when the call has ended.
 
 use std::ops::RangeInclusive;
 
@@ -13,7 +15,8 @@ use super::long_calls::run_undisturbed;
 use super::queues::{Action, Thread, ThreadId};
 use crate::table::Syscall;
 
-/// The lowest descriptors to which a file may move, in the order in which they are tried. The usual limit is 1,024.
+/// The lowest descriptors to which a file may move, in the order in which they are tried.
+/// The usual limit is 1,024.
 const FIRST_MOVED_FDS: [u64; 3] = [896, 200, 40];
 
 /// Handles a call that closes the descriptors `fds`. The files that other threads wait for are moved first.
@@ -52,8 +55,8 @@ pub(crate) fn close_files(caller: &mut Caller<'_>, fds: &RangeInclusive<u32>) ->
     Action::Return(run_undisturbed(node, caller.id, &caller.call))
 }
 
-/// Lets a thread close the moved files of its process that no call needs any more. Returns whether there were any.
-/// A thread at the entry of a call then begins that call again when it resumes.
+/// Lets a thread close the moved files of its process that no call needs any more. Returns whether there were
+/// any. A thread at the entry of a call then begins that call again when it resumes.
 pub(crate) fn close_moved_files(node: &mut Node, id: ThreadId) -> bool {
     if node.scheduler.unused_moved_fds.is_empty() {
         return false;

@@ -38,7 +38,8 @@ pub(crate) fn advance_to(node: &mut Node, now: u64) {
     }
 }
 
-/// Lets the wall clock jump, so that it is this far ahead of the monotonic clock. Waits until a wall time move with it.
+/// Lets the wall clock jump, so that it is this far ahead of the monotonic clock.
+/// Waits until a wall time move with it.
 pub(crate) fn set_wall_offset(node: &mut Node, nanos: i64) {
     let Some(previous) = node.processes.get(&node.root_pid).map(|root| root.clock.wall_offset_nanos()) else {
         return;
@@ -68,7 +69,8 @@ pub(crate) fn first_deadline(node: &Node) -> Option<u64> {
     wait.into_iter().chain(timer).chain(cancellation).min()
 }
 
-/// Returns the earliest timer of all processes as `(deadline, process index, pid, timer)`. The process index breaks ties.
+/// Returns the earliest timer of all processes as `(deadline, process index, pid, timer)`.
+/// The process index breaks ties.
 fn first_timer(node: &Node) -> Option<(u64, u64, i32, KernelTimer)> {
     let timers = node.processes.values().filter_map(|process| {
         let (deadline, timer) = process.timers.first_deadline(&process.clock)?;
@@ -98,8 +100,9 @@ pub(crate) fn fire_due_timers(node: &mut Node) {
     }
 }
 
-/// Ends a wait at its deadline. The throttled threads of a process wake together, when the node's time has reached that of the process.
-/// Otherwise two threads that spin until the other one acts would take turns to sleep, and each would spin up to its limit in vain.
+/// Ends a wait at its deadline. The throttled threads of a process wake together, when the node's time has
+/// reached that of the process. Otherwise two threads that spin until the other one acts would take turns to
+/// sleep, and each would spin up to its limit in vain.
 fn time_out(node: &mut Node, id: ThreadId) {
     let (pid, clock) = (node.process(id).pid, node.process(id).clock.now());
     let scheduler = &mut node.scheduler;
@@ -136,7 +139,8 @@ fn fire_timer(node: &mut Node, pid: i32, timer: KernelTimer) {
     node.scheduler.retry_blocked();
 }
 
-/// Returns a thread of a process that can run an injected call: any that does not wait in vfork(2) and is not exiting.
+/// Returns a thread of a process that can run an injected call: any that does not wait in vfork(2) and is not
+/// exiting.
 pub(super) fn find_thread_for_injection(node: &Node, pid: i32) -> Option<ThreadId> {
     let is_usable =
         |thread: &Thread| thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _)));

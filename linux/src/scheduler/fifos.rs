@@ -1,7 +1,7 @@
 //! Opening a named pipe, which waits until the other end is opened (fifo(7)).
 //!
-//! An attempt that blocks leaves no trace in the pipe, so two threads that both wait would never meet. The tracer therefore keeps an end
-//! open for a thread that waits.
+//! An attempt that blocks leaves no trace in the pipe, so two threads that both wait would never meet.
+//! The tracer therefore keeps an end open for a thread that waits.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -27,7 +27,8 @@ pub(super) fn hold_fifo_open(node: &mut Node, id: ThreadId, call: &Syscall) {
     }
 }
 
-/// If a thread waits to open a named pipe that the other side has used or left meanwhile, returns both ends, so that its attempt succeeds.
+/// If a thread waits to open a named pipe that the other side has used or left meanwhile, returns both ends,
+/// so that its attempt succeeds.
 pub(super) fn stand_in_for_fifo_partner(node: &mut Node, id: ThreadId) -> Option<File> {
     let end = node.scheduler.thread(id).fifo_end.as_ref()?;
     let mut files = [PollFd::new(end, PollFlags::IN)];

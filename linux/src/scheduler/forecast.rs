@@ -1,6 +1,8 @@
-//! Tells from copies of a call's files what the call would do, so that the thread need not be stopped a second time to find out.
+//! Tells from copies of a call's files what the call would do, so that the thread need not be stopped a
+//! second time to find out.
 //!
-//! A forecast must be certain, because a run has to be the same without it. All unusual files and arguments are left to the kernel.
+//! A forecast must be certain, because a run has to be the same without it.
+//! All unusual files and arguments are left to the kernel.
 
 use std::os::fd::OwnedFd;
 use std::sync::LazyLock;
@@ -62,7 +64,8 @@ impl FileKind {
     }
 }
 
-/// Returns what a call would do, or `None` if only an attempt can tell. `files` are the copies of the call's files.
+/// Returns what a call would do, or `None` if only an attempt can tell.
+/// `files` are the copies of the call's files.
 pub(super) fn forecast(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Option<Forecast> {
     match call.awaited() {
         Awaited::Data | Awaited::Room => forecast_transfer(call, memory, files),
@@ -143,7 +146,8 @@ fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> O
     (waits_for_data && has_room).then_some(if may_wait { Forecast::Blocks } else { Forecast::FindsNothing })
 }
 
-/// Returns whether a socket is a connected Unix socket without a timeout for reads. Simulated sockets are of this kind.
+/// Returns whether a socket is a connected Unix socket without a timeout for reads.
+/// Simulated sockets are of this kind.
 fn is_plain_unix_socket(file: &SpareFile) -> bool {
     file.0.peer_addr().is_ok() && matches!(file.0.read_timeout(), Ok(None))
 }

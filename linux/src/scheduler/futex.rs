@@ -1,7 +1,8 @@
-//! Futexes of a node: the queue of waiting threads for each futex, and the selection of the threads that a system call wakes.
+//! Futexes of a node: the queue of waiting threads for each futex, and the selection of the threads that a
+//! system call wakes.
 //!
-//! Follows futex(2) and `kernel/futex/` in Linux. Operations with priority inheritance are in `locks`. This module does not stop or
-//! resume threads.
+//! Follows futex(2) and `kernel/futex/` in Linux. Operations with priority inheritance are in `locks`.
+//! This module does not stop or resume threads.
 
 use nix::libc;
 use rumormill_node::base::hash::IndexMap;
@@ -10,7 +11,8 @@ use crate::ptrace::memory::Memory;
 use crate::scheduler::queues::ThreadId;
 use crate::table::{FutexCall, Syscall};
 
-/// A word in memory at which threads wait. As in the kernel, a private and a shared futex at the same address are different.
+/// A word in memory at which threads wait.
+/// As in the kernel, a private and a shared futex at the same address are different.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Futex {
     pub(crate) pid: i32,
@@ -21,17 +23,21 @@ pub(crate) struct Futex {
 /// What a futex call does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FutexOp {
-    /// Waits if the futex word still equals `value`. Only a wake whose mask shares a bit with `mask` ends the wait.
+    /// Waits if the futex word still equals `value`.
+    /// Only a wake whose mask shares a bit with `mask` ends the wait.
     Wait { value: u32, mask: u32 },
     /// Wakes up to `count` threads whose mask has a bit in common with `mask`.
     Wake { count: u32, mask: u32 },
-    /// Wakes up to `wake_count` threads, and moves up to `requeue_count` more to `target`. Fails if the word differs from `expected`.
+    /// Wakes up to `wake_count` threads, and moves up to `requeue_count` more to `target`.
+    /// Fails if the word differs from `expected`.
     Requeue { wake_count: u32, requeue_count: u32, target: Futex, expected: Option<u32> },
-    /// FUTEX_WAKE_OP: wakes threads, and changes the word at `second_futex`. If its old value passes a test, wakes threads there, too.
+    /// FUTEX_WAKE_OP: wakes threads, and changes the word at `second_futex`.
+    /// If its old value passes a test, wakes threads there, too.
     WakeAndChange { wake_count: u32, second_wake_count: u32, second_futex: Futex, change: WakeOp },
 }
 
-/// The encoded argument of FUTEX_WAKE_OP: a change to the word at the second futex, and a comparison that decides whether to wake threads.
+/// The encoded argument of FUTEX_WAKE_OP: a change to the word at the second futex, and a comparison that
+/// decides whether to wake threads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct WakeOp(u32);
 
@@ -141,7 +147,8 @@ impl FutexRequest {
 }
 
 impl WakeOp {
-    /// Applies the encoded operation (`FUTEX_OP` in futex(2)). Returns the new word, and whether the old word passes the comparison.
+    /// Applies the encoded operation (`FUTEX_OP` in futex(2)).
+    /// Returns the new word, and whether the old word passes the comparison.
     pub(crate) fn apply(self, word: u32) -> (u32, bool) {
         let signed_12_bits_at = |shift: u32| (self.0 << (20 - shift)).cast_signed() >> 20;
         let (operand, comparand) = (signed_12_bits_at(12), signed_12_bits_at(0));
@@ -185,7 +192,8 @@ struct Waiter {
     mask: u32,
 }
 
-/// A thread whose wait has ended, and the result of its call: the position of the futex among those that it has waited at.
+/// A thread whose wait has ended, and the result of its call: the position of the futex among those that it
+/// has waited at.
 pub(crate) type Woken = (ThreadId, i64);
 
 impl Futexes {
@@ -237,9 +245,11 @@ impl Futexes {
         count
     }
 
-    /// Removes and returns the threads that wait at a shared futex whose word has changed, ordered by futex and then by arrival.
+    /// Removes and returns the threads that wait at a shared futex whose word has changed, ordered by futex
+    /// and then by arrival.
     ///
-    /// When a thread ends, the kernel changes such words without a system call, to wake joining threads and to release robust mutexes.
+    /// When a thread ends, the kernel changes such words without a system call, to wake joining threads and
+    /// to release robust mutexes.
     pub(crate) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<Woken> {
         let mut waiters = Vec::new();
         for (futex, queue) in self.queues.iter().filter(|(futex, _)| futex.is_shared) {

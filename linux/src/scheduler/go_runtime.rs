@@ -1,7 +1,8 @@
 //! Spares Go's runtime the wake-ups that change nothing.
 //!
-//! Its monitor thread naps for 20 µs at a time while a timer is overdue, and takes the processor from a thread that is stuck in a call.
-//! The plain version lets it nap. Here it sleeps on until a thread is stuck, so goroutines still run during another one's sync.
+//! Its monitor thread naps for 20 µs at a time while a timer is overdue, and takes the processor from a
+//! thread that is stuck in a call. The plain version lets it nap. Here it sleeps on until a thread is stuck,
+//! so goroutines still run during another one's sync.
 
 use nix::libc;
 
@@ -25,7 +26,8 @@ fn is_call_of_poller(call: &Syscall) -> bool {
     call.number == libc::SYS_epoll_pwait && call.arguments[2] as i32 == POLLER_EVENTS
 }
 
-/// Returns whether the runtime parks an idle thread with this call. The locks of C libraries wait for other values, or with other operations.
+/// Returns whether the runtime parks an idle thread with this call.
+/// The locks of C libraries wait for other values, or with other operations.
 fn is_idle_wait(call: &Syscall) -> bool {
     call.number == libc::SYS_futex
         && call.arguments[1] as i32 == libc::FUTEX_WAIT | libc::FUTEX_PRIVATE_FLAG
@@ -43,7 +45,8 @@ fn is_stuck(thread: &Thread) -> bool {
     }
 }
 
-/// Returns the nanoseconds to add to the timeout of a call. The poller rounds its timeout down, and would then wait another millisecond.
+/// Returns the nanoseconds to add to the timeout of a call.
+/// The poller rounds its timeout down, and would then wait another millisecond.
 pub(super) fn count_rounded_nanos(call: &Syscall) -> u64 {
     if is_call_of_poller(call) && call.arguments[3] as i32 > 1 { MILLISECOND_NANOS } else { 0 }
 }

@@ -1,6 +1,8 @@
-//! Mutexes whose word holds the id of their owner: those with priority inheritance (futex(2)), and robust ones (get_robust_list(2)).
+//! Mutexes whose word holds the id of their owner: those with priority inheritance (futex(2)), and robust
+//! ones (get_robust_list(2)).
 //!
-//! The program stores a virtual id there, which the kernel does not know. Priorities have no effect, because one thread runs at a time.
+//! The program stores a virtual id there, which the kernel does not know.
+//! Priorities have no effect, because one thread runs at a time.
 
 use nix::libc::{self, EAGAIN, EDEADLK, EFAULT, ENOSYS, EPERM, ESRCH};
 
@@ -94,7 +96,8 @@ pub(super) fn hand_over_locks(node: &mut Node) {
     }
 }
 
-/// If a signal has woken a thread that waits for a mutex, lets the thread receive the signal and then repeat its call.
+/// If a signal has woken a thread that waits for a mutex, lets the thread receive the signal and then repeat
+/// its call.
 pub(super) fn interrupt_lock_wait(node: &mut Node, id: ThreadId, call: &Syscall) -> Option<Action> {
     is_lock_call(call).then(|| {
         node.scheduler.thread(id).tracee.postpone_call(RESTART_ALWAYS);
@@ -107,7 +110,8 @@ pub(super) fn release_robust_mutexes(node: &Node, id: ThreadId) {
     let thread = &node.scheduler.threads[&id];
     let (me, memory) =
         (node.ids.to_virtual(thread.tracee.0).cast_unsigned(), &node.processes[&thread.pid].memory);
-    // `struct robust_list_head`: the first entry, the distance from an entry to its word, and an entry that is being added or removed.
+    // `struct robust_list_head`: the first entry, the distance from an entry to its word, and an entry that
+    // is being added or removed.
     let Ok(&[mut entry, distance, unfinished_entry]) = memory.read_words(thread.robust_list, 3).as_deref()
     else {
         return;

@@ -1,6 +1,8 @@
-//! Completes calls that the tracer itself has cut short, with the interrupt of an attempt or with the watchdog's signal.
+//! Completes calls that the tracer itself has cut short, with the interrupt of an attempt or with the
+//! watchdog's signal.
 //!
-//! The watchdog acts at random times. So whatever it interrupts must end with the same result and the same effects as without it.
+//! The watchdog acts at random times.
+//! So whatever it interrupts must end with the same result and the same effects as without it.
 
 use std::os::unix::fs::MetadataExt as _;
 
@@ -21,7 +23,8 @@ use crate::table::{Awaited, CopyKind, FileCopy, Syscall};
 /// Maximum number of bytes that Linux moves in one call (MAX_RW_COUNT).
 pub(crate) const MAX_TRANSFER_BYTES: u64 = 0x7fff_f000;
 
-/// Handles a thread that the watchdog has stopped. Returns `None` unless that may have cut a system call short.
+/// Handles a thread that the watchdog has stopped.
+/// Returns `None` unless that may have cut a system call short.
 pub(crate) fn resume_disturbed_call(
     node: &mut Node,
     id: ThreadId,
@@ -62,7 +65,8 @@ pub(crate) fn resume_disturbed_call(
     Some(Action::Continue)
 }
 
-/// If a part of a transfer has ended with `result`, and Linux would have gone on, makes the thread's next call transfer the rest.
+/// If a part of a transfer has ended with `result`, and Linux would have gone on, makes the thread's next
+/// call transfer the rest.
 pub(super) fn continue_transfer(node: &mut Node, id: ThreadId, result: i64) -> bool {
     let thread = node.scheduler.thread(id);
     let (Some(pending), Ok(count @ 1..)) = (thread.pending, u64::try_from(result)) else { return false };
@@ -91,9 +95,11 @@ pub(super) fn continue_transfer(node: &mut Node, id: ThreadId, result: i64) -> b
     may_continue
 }
 
-/// Attempts a thread's pending call of sendfile(2), splice(2) or their like. Returns the number of bytes if it has ended.
+/// Attempts a thread's pending call of sendfile(2), splice(2) or their like.
+/// Returns the number of bytes if it has ended.
 ///
-/// These calls do nothing while an interrupt is pending. So they run without one, and their files are non-blocking in the meantime.
+/// These calls do nothing while an interrupt is pending.
+/// So they run without one, and their files are non-blocking in the meantime.
 pub(crate) fn attempt_copy(
     caller: &mut Caller<'_>,
     copy: FileCopy,
@@ -156,7 +162,8 @@ pub(crate) fn attempt_copy(
 /// Lets a thread make a call that cannot block, with no signal of the watchdog pending. Returns its result.
 pub(super) fn run_undisturbed(node: &mut Node, id: ThreadId, call: &Syscall) -> i64 {
     node.watchdog.flush();
-    // The thread returns to the program's code before the injected call, and discards a pending signal of the watchdog on its way.
+    // The thread returns to the program's code before the injected call, and discards a pending signal of the
+    // watchdog on its way.
     let tracee = node.scheduler.thread(id).tracee;
     tracee.postpone_call(RESTART_AFTER_HANDLER);
     let result = tracee.inject(call);
@@ -168,7 +175,8 @@ fn file_kind(pid: i32, fd: i32) -> FileKind {
     metadata.map_or(FileKind::Device, |metadata| FileKind::from_mode(metadata.mode()))
 }
 
-/// If a write or a MSG_WAITALL read has transferred only `bytes_done` bytes, returns a call for the next part.
+/// If a write or a MSG_WAITALL read has transferred only `bytes_done` bytes, returns a call for the next
+/// part.
 fn remaining_transfer(call: &Syscall, bytes_done: u64, memory: &Memory) -> Option<Syscall> {
     let [fd, vector, ..] = call.arguments;
     let (transfer, is_write) = (call.transfer()?, call.awaited() == Awaited::Room);
@@ -192,7 +200,8 @@ fn remaining_transfer(call: &Syscall, bytes_done: u64, memory: &Memory) -> Optio
         let rest = vector + (index * size_of::<libc::iovec>()) as u64;
         return Some(Syscall::new(libc::SYS_writev, &[fd, rest, (message.buffers.len() - index) as u64]));
     }
-    // A call for a single buffer needs no changed array of buffers, for which the program's memory has no room.
+    // A call for a single buffer needs no changed array of buffers, for which the program's memory has no
+    // room.
     let number = match transfer.socket_flags {
         None => libc::SYS_write,
         Some(_) if is_write => libc::SYS_sendto,
@@ -203,7 +212,8 @@ fn remaining_transfer(call: &Syscall, bytes_done: u64, memory: &Memory) -> Optio
     Some(Syscall::new(number, &[fd, address + offset, length, flags.cast_unsigned().into()]))
 }
 
-/// Returns a call for what a copy has left after `bytes_done` bytes, which does not wait for pipes. The kernel advances the offsets.
+/// Returns a call for what a copy has left after `bytes_done` bytes, which does not wait for pipes.
+/// The kernel advances the offsets.
 fn remaining_copy(mut call: Syscall, kind: CopyKind, bytes_done: u64) -> Option<Syscall> {
     let (length_index, flags_index) = match kind {
         CopyKind::SendFile => (Some(3), None),

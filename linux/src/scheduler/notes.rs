@@ -10,7 +10,8 @@ const NEEDS_CAPABILITY: &str = "it has changed its user or runs a file that cann
 
 #[derive(Debug, Default)]
 pub(crate) struct Notes {
-    /// Reasons why runs may be nondeterministic or misleading. `take_caveats` has returned the first `reported_caveats` of them.
+    /// Reasons why runs may be nondeterministic or misleading.
+    /// `take_caveats` has returned the first `reported_caveats` of them.
     caveats: Vec<Caveat>,
     reported_caveats: usize,
     /// What the program has used without effect, since the last step.
@@ -36,7 +37,8 @@ impl Notes {
         self.caveats[first_new..].to_vec()
     }
 
-    /// Records that the program has used something that is not simulated. If the run fails, its report names it.
+    /// Records that the program has used something that is not simulated.
+    /// If the run fails, its report names it.
     pub(crate) fn add_gap(&mut self, gap: Gap) {
         if !self.gaps.contains(&gap) {
             self.gaps.push(gap);

@@ -89,7 +89,8 @@ pub(crate) fn handle_thread_call(caller: &mut Caller<'_>, request: ThreadCall) -
     Action::Continue
 }
 
-/// Handles a process whose thread has executed a program. All other threads have ended, and this one has the id of the main thread.
+/// Handles a process whose thread has executed a program.
+/// All other threads have ended, and this one has the id of the main thread.
 pub(crate) fn on_exec(node: &mut Node, id: ThreadId) {
     let is_launcher = node.is_root_launcher;
     let process = node.process(id);
@@ -132,14 +133,16 @@ pub(crate) fn on_exit(node: &mut Node, id: ThreadId, status: ExitStatus) -> Acti
             node.scheduler.wake(last_thread, Action::Continue);
         }
     } else {
-        // Its whole process exits or executes another program. The kernel reports either event for the main thread.
+        // Its whole process exits or executes another program.
+        // The kernel reports either event for the main thread.
         thread.tracee = Tracee(pid);
         return Action::Stopped(node.watchdog.wait(Tracee(pid)));
     }
     Action::Switch
 }
 
-/// Waits for the end of each process that has got SIGKILL, so that its parent learns of it at the same point in every run.
+/// Waits for the end of each process that has got SIGKILL, so that its parent learns of it at the same point
+/// in every run.
 pub(super) fn reap_killed_processes(node: &mut Node) {
     // SIGKILL ends the ptrace stops of a process at once, and requests then fail.
     while let Some(pid) = node.processes.keys().copied().find(|pid| Tracee(*pid).registers().is_none()) {
@@ -179,7 +182,8 @@ fn reap_process(node: &mut Node, pid: i32) -> ExitStatus {
     reap(pid)
 }
 
-/// Registers a new thread or process, and returns its virtual id. The kernel traces it, and stops it before its first instruction.
+/// Registers a new thread or process, and returns its virtual id.
+/// The kernel traces it, and stops it before its first instruction.
 pub(crate) fn add_child(node: &mut Node, parent: ThreadId, child: Tracee) -> i32 {
     child.wait();
     let thread = &node.scheduler.threads[&parent];
@@ -244,7 +248,8 @@ fn remove_process(node: &mut Node, pid: i32, status: ExitStatus) {
     }
 }
 
-/// Forgets the threads of a process after its exec or exit, and wakes the parent that waits for this in vfork(2).
+/// Forgets the threads of a process after its exec or exit, and wakes the parent that waits for this in
+/// vfork(2).
 fn remove_threads(node: &mut Node, pid: i32) {
     node.ids.forget_other_threads(pid);
     for id in node.scheduler.find_threads(|thread| thread.pid == pid) {
@@ -264,7 +269,8 @@ struct CloneArguments {
     child_id_address: Option<u64>,
 }
 
-/// For clone(2), clone3(2) and vfork(2), returns the flags and the addresses at which the parent and the child may get the child's id.
+/// For clone(2), clone3(2) and vfork(2), returns the flags and the addresses at which the parent and the
+/// child may get the child's id.
 fn read_clone_arguments(call: &Syscall, memory: &Memory) -> Option<CloneArguments> {
     let [flags, parent_id_address, child_id_address] = match (call.number, call.arguments) {
         (libc::SYS_clone, [flags, _, parent, child, ..]) => [flags, parent, child],

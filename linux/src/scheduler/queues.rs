@@ -1,7 +1,9 @@
-//! Decides which thread of a node runs next. This module keeps the queues; it neither stops nor resumes a thread.
+//! Decides which thread of a node runs next.
+//! This module keeps the queues; it neither stops nor resumes a thread.
 //!
-//! Ready threads run in FIFO order. When none is left, blocked threads retry their calls, oldest first, unless nothing has happened since
-//! their last attempt. A [watched](crate::scheduler::watches) thread is left out while its retry would block, which does not change the order.
+//! Ready threads run in FIFO order. When none is left, blocked threads retry their calls, oldest first,
+//! unless nothing has happened since their last attempt. A [watched](crate::scheduler::watches) thread is
+//! left out while its retry would block, which does not change the order.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::File;
@@ -15,7 +17,8 @@ use super::watches::Watches;
 use crate::ptrace::tracee::{TraceStop, Tracee};
 use crate::table::Syscall;
 
-/// A thread's sequence number in order of creation. Unlike the kernel's thread id, it is the same in every run.
+/// A thread's sequence number in order of creation.
+/// Unlike the kernel's thread id, it is the same in every run.
 pub(crate) type ThreadId = u32;
 
 /// The threads of all processes of a node.
@@ -30,20 +33,23 @@ pub(crate) struct Scheduler {
     pub(super) watches: Watches,
     /// The processes and descriptors to which files were moved for calls that have ended since.
     pub(super) unused_moved_fds: Vec<(i32, u32)>,
-    /// For each process in Go, its monitor thread if that [sleeps longer](super::go_runtime) than it has asked to.
+    /// For each process in Go, its monitor thread if that [sleeps longer](super::go_runtime) than it has
+    /// asked to.
     pub(super) sleeping_monitors: IndexMap<i32, ThreadId>,
     next_id: ThreadId,
     ready: VecDeque<(ThreadId, Action)>,
     deadlines: BTreeSet<(u64, ThreadId)>,
     /// Threads that wait with [`WaitKind::Blocked`], with the epoch of their last attempt.
     blocked: BTreeMap<ThreadId, u64>,
-    /// Blocked threads whose files the tracer polls. They are not in `blocked`, so the scheduler does not scan idle threads.
+    /// Blocked threads whose files the tracer polls.
+    /// They are not in `blocked`, so the scheduler does not scan idle threads.
     set_aside: BTreeMap<ThreadId, u64>,
     /// Threads that wait with [`WaitKind::Throttled`], in the order in which they began to.
     pub(super) throttled: Vec<ThreadId>,
     /// The epoch in which the watched files were last polled.
     polled_epoch: u64,
-    /// Incremented by every event that may unblock a thread. A blocked thread retries its call at most once per epoch.
+    /// Incremented by every event that may unblock a thread.
+    /// A blocked thread retries its call at most once per epoch.
     epoch: u64,
     /// The original deadline of each polling thread whose sleep was extended.
     original_deadlines: IndexMap<ThreadId, u64>,
@@ -60,7 +66,8 @@ pub(crate) struct Thread {
     pub(crate) pending: Option<PendingCall>,
     /// Whether the thread stops at its next system call even if the filter does not trap it.
     pub(crate) stops_at_next_call: bool,
-    /// Whether the watchdog has found the thread blocked in its current call, so that no forecast for that call can be trusted.
+    /// Whether the watchdog has found the thread blocked in its current call, so that no forecast for that
+    /// call can be trusted.
     pub(crate) has_blocked_in_kernel: bool,
     /// While the thread waits to open a named pipe, the end of the pipe that stands in for it.
     pub(crate) fifo_end: Option<File>,
@@ -81,7 +88,8 @@ pub(crate) struct PendingCall {
     pub(crate) bytes_done: u64,
     /// Whether the thread has already waited for this call.
     pub(crate) has_waited: bool,
-    /// The descriptor that the call uses instead of its first argument, because another thread has closed that one.
+    /// The descriptor that the call uses instead of its first argument, because another thread has closed
+    /// that one.
     pub(crate) moved_fd: Option<u32>,
 }
 
@@ -115,8 +123,8 @@ pub(crate) enum WaitKind {
     Spinning,
     /// A sync of the simulated disk. No signal interrupts it.
     Sync,
-    /// A wait for the process with this pid: after vfork(2), until the child execs or exits; in an exiting main thread, until the
-    /// other threads have ended.
+    /// A wait for the process with this pid: after vfork(2), until the child execs or exits; in an exiting
+    /// main thread, until the other threads have ended.
     Process(i32),
 }
 
@@ -200,7 +208,8 @@ impl Scheduler {
         !self.ready.is_empty()
     }
 
-    /// Pops the next ready thread with its action. If none is ready, picks a blocked thread that is due for a retry.
+    /// Pops the next ready thread with its action.
+    /// If none is ready, picks a blocked thread that is due for a retry.
     pub(crate) fn take_next(&mut self) -> Option<(ThreadId, Action)> {
         if self.ready.is_empty() {
             self.poll_watches();
@@ -209,7 +218,8 @@ impl Scheduler {
         self.ready.pop_front()
     }
 
-    /// Wakes the oldest blocked thread that is due for a retry and whose call satisfies `is_wanted_call`. Returns `false` if there is none.
+    /// Wakes the oldest blocked thread that is due for a retry and whose call satisfies `is_wanted_call`.
+    /// Returns `false` if there is none.
     pub(crate) fn wake_for_retry(&mut self, is_wanted_call: fn(&Syscall) -> bool) -> bool {
         let has_wanted_call =
             |id: &ThreadId| self.threads[id].pending.is_some_and(|pending| is_wanted_call(&pending.call));
@@ -219,7 +229,8 @@ impl Scheduler {
         true
     }
 
-    /// Makes a thread yield to all ready threads and to all blocked threads that are due for a retry. It later resumes with `action`.
+    /// Makes a thread yield to all ready threads and to all blocked threads that are due for a retry.
+    /// It later resumes with `action`.
     pub(crate) fn yield_to_others(&mut self, id: ThreadId, action: Action) -> Action {
         self.poll_watches();
         // Any thread that runs first may unblock a watched thread before the turn of that thread.
@@ -234,7 +245,8 @@ impl Scheduler {
         Action::Switch
     }
 
-    /// Makes a thread ready. A thread that is blocked in a call can continue only with a retry, because it may be held at the call's entry.
+    /// Makes a thread ready. A thread that is blocked in a call can continue only with a retry, because it
+    /// may be held at the call's entry.
     pub(crate) fn wake(&mut self, id: ThreadId, mut action: Action) {
         let is_blocked = matches!(self.thread(id).wait, Some((WaitKind::Blocked, _)));
         if is_blocked && matches!(action, Action::Continue | Action::Attempt) {
@@ -260,7 +272,8 @@ impl Scheduler {
         self.blocked.extend(ids.iter().filter_map(|id| self.set_aside.remove_entry(id)));
     }
 
-    /// Ends the watches of the threads whose files are ready, unless nothing has happened since the last call.
+    /// Ends the watches of the threads whose files are ready, unless nothing has happened since the last
+    /// call.
     pub(crate) fn poll_watches(&mut self) {
         if std::mem::replace(&mut self.polled_epoch, self.epoch) < self.epoch {
             let ready = self.watches.take_ready();
@@ -273,13 +286,15 @@ impl Scheduler {
         self.blocked.extend(std::mem::take(&mut self.set_aside));
     }
 
-    /// Records that a signal may be pending. It may interrupt any watched thread, so all of them get their turns again.
+    /// Records that a signal may be pending.
+    /// It may interrupt any watched thread, so all of them get their turns again.
     pub(crate) fn on_signal(&mut self) {
         self.watches.on_signal();
         self.blocked.extend(std::mem::take(&mut self.set_aside));
     }
 
-    /// Suspends a thread in its pending system call. If the call is retried, only its first wait counts for the detection of polling.
+    /// Suspends a thread in its pending system call.
+    /// If the call is retried, only its first wait counts for the detection of polling.
     pub(crate) fn wait_in_call(&mut self, id: ThreadId, kind: WaitKind) -> Action {
         let now = self.now;
         let thread = self.thread(id);
@@ -292,7 +307,8 @@ impl Scheduler {
         self.wait(id, kind, deadline)
     }
 
-    /// Suspends a thread until it is woken or `deadline` (nanoseconds) passes. Extends the deadline if the thread is in a polling loop.
+    /// Suspends a thread until it is woken or `deadline` (nanoseconds) passes.
+    /// Extends the deadline if the thread is in a polling loop.
     pub(crate) fn wait(&mut self, id: ThreadId, kind: WaitKind, mut deadline: Option<u64>) -> Action {
         if let Some(deadline) = &mut deadline {
             let idle_nanos = self.now - self.last_input_at;
@@ -336,7 +352,8 @@ impl Scheduler {
         self.epoch += 1;
     }
 
-    /// Records that input has arrived. Restores the original deadlines of polling threads, so that extended sleeps do not delay the input.
+    /// Records that input has arrived.
+    /// Restores the original deadlines of polling threads, so that extended sleeps do not delay the input.
     pub(crate) fn on_input(&mut self) {
         self.retry_blocked();
         self.last_input_at = self.now;

@@ -1,7 +1,9 @@
-//! Saves the ptrace stops of calls that may block. An attempt (`attempts`) takes two stops, and so does each retry.
+//! Saves the ptrace stops of calls that may block.
+//! An attempt (`attempts`) takes two stops, and so does each retry.
 //!
 //! - A call that is [certain to complete](crate::scheduler::forecast) just runs.
-//! - A thread whose call is certain to block is held at the call's entry. So an input for a blocking reader takes one stop in all.
+//! - A thread whose call is certain to block is held at the call's entry.
+//!   So an input for a blocking reader takes one stop in all.
 //! - A blocked thread is not resumed while its [watched files](crate::scheduler::watches) are not ready.
 //!
 //! Each of these has the same effect on the program and on the scheduler as the attempt that it replaces.
@@ -21,7 +23,8 @@ use crate::ptrace::signals::Signals;
 use crate::ptrace::tracee::{RESTART_WITHOUT_HANDLER, is_at_entry, restart_code};
 use crate::table::{Awaited, Syscall};
 
-/// Handles a thread's pending call without an attempt, if its outcome is certain. The thread is stopped at the call's entry.
+/// Handles a thread's pending call without an attempt, if its outcome is certain.
+/// The thread is stopped at the call's entry.
 pub(super) fn follow_forecast(node: &mut Node, id: ThreadId) -> Option<Action> {
     let thread = node.scheduler.thread(id);
     let (tracee, pid) = (thread.tracee, thread.pid);
@@ -112,7 +115,8 @@ pub(crate) fn retry_call(node: &mut Node, id: ThreadId) -> ControlFlow<Action, S
     let may_have_signals = node.signals.may_be_pending || node.signals.has_file_signals;
     let signals = if may_have_signals { Signals::read(tracee.0) } else { Signals::default() };
     let is_signalled = signals.would_interrupt();
-    // sigtimedwait(2) also takes signals that are blocked. So does a call with its own mask, which an injected call has ended.
+    // sigtimedwait(2) also takes signals that are blocked.
+    // So does a call with its own mask, which an injected call has ended.
     let thread = &node.scheduler.threads[&id];
     let takes_signals = |PendingCall { call, .. }| {
         call.number == libc::SYS_rt_sigtimedwait || call.has_signal_mask(&node.processes[&thread.pid].memory)

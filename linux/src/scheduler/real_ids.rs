@@ -1,4 +1,5 @@
-//! Translates the ids in system calls: the kernel gets real ids just for the time of a call, and the program gets virtual ones back.
+//! Translates the ids in system calls: the kernel gets real ids just for the time of a call, and the program
+//! gets virtual ones back.
 
 use nix::libc;
 
@@ -60,7 +61,8 @@ fn attempt_in_place_of(node: &mut Node, id: ThreadId, call: &Syscall, real: Real
     let Some(mut registers) = (is_replaced || has_outputs).then(|| tracee.registers()).flatten() else {
         return action;
     };
-    // The kernel preserves the arguments, and programs rely on that. It also restarts an interrupted call with them.
+    // The kernel preserves the arguments, and programs rely on that.
+    // It also restarts an interrupted call with them.
     call.write_arguments(&mut registers);
     let result = registers.rax.cast_signed();
     // The highest errno is 4,095. F_GETOWN returns a group as a negative number.
@@ -201,7 +203,8 @@ fn translate_signalfd_read(node: &mut Node, id: ThreadId, call: &Syscall, length
         records.extend(bytes);
     }
     for record in records.chunks_exact_mut(RECORD_BYTES as usize) {
-        // The sender is in field 3, the status of a child in field 10, and its two CPU times follow from field 14.
+        // The sender is in field 3, the status of a child in field 10, and its two CPU times follow from
+        // field 14.
         let fields = record.as_chunks_mut::<4>().0;
         let sender = i32::from_le_bytes(fields[3]);
         fields[3] = node.ids.to_virtual(sender).to_le_bytes();

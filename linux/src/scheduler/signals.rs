@@ -31,13 +31,15 @@ const SAVED_MASK_OFFSET: u64 = 296;
 pub(super) struct SignalState {
     /// Whether a signal may be pending for a waiting thread.
     pub(super) may_be_pending: bool,
-    /// Whether the SIGCONT that ends the first stop of the node's process has arrived. The program must not see it.
+    /// Whether the SIGCONT that ends the first stop of the node's process has arrived.
+    /// The program must not see it.
     has_own_sigcont_arrived: bool,
-    /// A signalfd is ready only for the process that has the signal. If another process polls an epoll instance that contains a ready
-    /// signalfd, the event is even lost. So polls have no forecast, and each signal ends all watches.
+    /// A signalfd is ready only for the process that has the signal. If another process polls an epoll
+    /// instance that contains a ready signalfd, the event is even lost. So polls have no forecast, and each
+    /// signal ends all watches.
     pub(super) has_signalfd: bool,
-    /// A file may cause a signal at any time. So each blocked thread is checked for signals after every event. If the node has a signalfd,
-    /// too, no thread is watched.
+    /// A file may cause a signal at any time. So each blocked thread is checked for signals after every
+    /// event. If the node has a signalfd, too, no thread is watched.
     pub(super) has_file_signals: bool,
 }
 
@@ -196,8 +198,9 @@ fn enter_handler(node: &mut Node, id: ThreadId, signal: i32, signals: Signals) -
 
 /// Brings a thread to the first instruction of the handler of a real-time signal.
 ///
-/// `nix` cannot name these signals in a ptrace request. So the handler is installed for [`CARRIER`], too, and the kernel builds the
-/// frame for that signal, with all rules on stacks and restarts. Then the number and the masks are corrected.
+/// `nix` cannot name these signals in a ptrace request. So the handler is installed for [`CARRIER`], too, and
+/// the kernel builds the frame for that signal, with all rules on stacks and restarts. Then the number and
+/// the masks are corrected.
 fn enter_real_time_handler(
     node: &mut Node,
     id: ThreadId,
@@ -209,7 +212,8 @@ fn enter_real_time_handler(
     let process = node.process(id);
     let (memory, instruction) = (&process.memory, process.find_syscall_instruction()?);
     let mut injection = Injection::begin(tracee, instruction)?;
-    // This is not `signals.blocked` if the signal interrupts a call that has replaced the mask, such as sigsuspend(2).
+    // This is not `signals.blocked` if the signal interrupts a call that has replaced the mask, such as
+    // sigsuspend(2).
     let mask_after_handler = injection.block_signals(memory)?;
     let action = injection.swap_action(memory, signal, None)?;
     if action.has_flag(libc::SA_RESETHAND) {

@@ -1,7 +1,7 @@
 //! Parks threads that spin without a system call, so that others run and virtual time passes.
 //!
-//! Real time decides when a spin is noticed, but not [where its thread rests](crate::ptrace::cycles). The thread continues when a word
-//! changes that its loop touches, or when it gets a signal.
+//! Real time decides when a spin is noticed, but not [where its thread rests](crate::ptrace::cycles).
+//! The thread continues when a word changes that its loop touches, or when it gets a signal.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,8 +18,9 @@ use crate::ptrace::memory::read_mappings;
 use crate::ptrace::signals::{SignalAction, Signals, signal_bit};
 use crate::ptrace::tracee::{Injection, Tracee};
 
-/// The searches for a cycle in one computation: the CPU time after which each is due, and the steps that it allows for a round. These take
-/// about a tenth of that time. Only a thread that has spun before gets the first.
+/// The searches for a cycle in one computation: the CPU time after which each is due, and the steps that it
+/// allows for a round. These take about a tenth of that time. Only a thread that has spun before gets the
+/// first.
 const SEARCHES: [(Duration, u32); 5] = [
     (Duration::ZERO, 600),
     (Duration::from_millis(40), 300),
@@ -28,17 +29,20 @@ const SEARCHES: [(Duration, u32); 5] = [
     (Duration::from_millis(1_200), 6_000),
 ];
 
-/// Virtual nanoseconds after which an undisturbed thread runs anyway, in turn; the last repeats. Its loop may also end by a change of its
-/// code, of its mappings, or of a word that only a skipped part of an inner loop reads.
+/// Virtual nanoseconds after which an undisturbed thread runs anyway, in turn; the last repeats. Its loop may
+/// also end by a change of its code, of its mappings, or of a word that only a skipped part of an inner loop
+/// reads.
 const RECHECK_NANOS: [u64; 3] = [20_000_000, 200_000_000, 1_000_000_000];
 
-/// Virtual nanoseconds of a rest in another state than the usual one, in which the thread probably holds a lock.
+/// Virtual nanoseconds of a rest in another state than the usual one, in which the thread probably holds a
+/// lock.
 const UNUSUAL_REST_NANOS: u64 = 100_000;
 
 /// Virtual nanoseconds of rests without a change of memory after which the report warns.
 const WARNING_NANOS: u64 = 1_000_000_000;
 
-/// Of this many rests of a thread at one instant, the last is in another state. The usual one may keep a lock from another thread.
+/// Of this many rests of a thread at one instant, the last is in another state.
+/// The usual one may keep a lock from another thread.
 const RESTS_PER_CHANGE: usize = 8;
 
 #[derive(Debug, Default)]
@@ -66,7 +70,8 @@ impl Rest {
     fn choose_state(&self, now: u64) -> usize {
         let count = if self.began_at == now { self.count_at_instant + 1 } else { 1 };
         let changes = if count.is_multiple_of(RESTS_PER_CHANGE) { count / RESTS_PER_CHANGE } else { 0 };
-        // After each recheck the thread briefly rests elsewhere, too, for a thread that waits for its lock without a write.
+        // After each recheck the thread briefly rests elsewhere, too, for a thread that waits for its lock
+        // without a write.
         changes + if self.undisturbed_count % 2 == 1 { self.undisturbed_count.div_ceil(2) } else { 0 }
     }
 }
@@ -110,7 +115,8 @@ pub(crate) fn park_if_spinning(
     Some(park(node, id, footprint, choice))
 }
 
-/// Returns whether another thread, a timer or shared memory could end the loop of a thread. Otherwise it is reported as endless.
+/// Returns whether another thread, a timer or shared memory could end the loop of a thread.
+/// Otherwise it is reported as endless.
 fn may_be_released(node: &Node, id: ThreadId) -> bool {
     let process = &node.processes[&node.scheduler.threads[&id].pid];
     node.scheduler.find_threads(|thread| thread.pid == process.pid).len() > 1
@@ -118,7 +124,8 @@ fn may_be_released(node: &Node, id: ThreadId) -> bool {
         || read_mappings(process.pid).is_ok_and(|all| all.iter().any(|mapping| mapping.permissions == "rw-s"))
 }
 
-/// Lets a thread receive SIGTRAP for the time of an action. At a step, the kernel would otherwise unblock it and reset its handler.
+/// Lets a thread receive SIGTRAP for the time of an action.
+/// At a step, the kernel would otherwise unblock it and reset its handler.
 fn with_traps_allowed<T>(
     tracee: Tracee,
     process: &Process,

@@ -1,7 +1,8 @@
 //! Holds threads back before system calls: while a `stall` fault lasts, and after a change of a file.
 //!
-//! A race can hide behind any call, also one that no filter traps, such as a short write(2). So during the fault threads stop at the entry
-//! of every call, as without a filter. At all other times there is no further stop.
+//! A race can hide behind any call, also one that no filter traps, such as a short write(2). So during the
+//! fault threads stop at the entry of every call, as without a filter. At all other times there is no further
+//! stop.
 
 use nix::libc::user_regs_struct;
 use rumormill_node::base::rng::Stream;
@@ -13,7 +14,8 @@ use crate::machine::ids::Ids;
 use crate::ptrace::tracee::{RESTART_ALWAYS, would_block};
 use crate::table::Syscall;
 
-/// The time that passes after a change of a file, in nanoseconds. A fault can begin only between two instants.
+/// The time that passes after a change of a file, in nanoseconds.
+/// A fault can begin only between two instants.
 const CHANGE_NANOS: u64 = 20_000;
 
 /// The stalls of a node's threads.
@@ -45,7 +47,8 @@ impl Stalls {
         self.draws.is_some()
     }
 
-    /// Looks at a call that has ended. The watchdog interrupts calls at random times, so their restarts must draw nothing.
+    /// Looks at a call that has ended.
+    /// The watchdog interrupts calls at random times, so their restarts must draw nothing.
     pub(crate) fn on_call_exit(&mut self, id: ThreadId, registers: &user_regs_struct) {
         let is_interrupted = would_block(registers) || registers.rax.cast_signed() == RESTART_ALWAYS;
         if self.is_active() && is_interrupted && !self.repeating.contains(&id) {
@@ -72,7 +75,8 @@ impl Stalls {
         Some(scheduler.wait(id, WaitKind::Stalled, Some(deadline)))
     }
 
-    /// Draws whether a thread stalls before the call at whose entry it is stopped. If so, the kernel begins the call again afterwards.
+    /// Draws whether a thread stalls before the call at whose entry it is stopped.
+    /// If so, the kernel begins the call again afterwards.
     pub(crate) fn stall_before(
         &mut self,
         scheduler: &mut Scheduler,

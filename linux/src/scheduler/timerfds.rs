@@ -1,7 +1,9 @@
-//! Timerfds (timerfd_create(2)). The kernel's timer stays disarmed, and the tracer makes the file readable in virtual time.
+//! Timerfds (timerfd_create(2)).
+//! The kernel's timer stays disarmed, and the tracer makes the file readable in virtual time.
 //!
-//! A timer belongs to the file, which may have several descriptors in several processes. To recognize the file, the tracer stores a tag
-//! in the interval of the disarmed timer, which /proc shows. The timers are kept with those of the node's first process.
+//! A timer belongs to the file, which may have several descriptors in several processes. To recognize the
+//! file, the tracer stores a tag in the interval of the disarmed timer, which /proc shows. The timers are
+//! kept with those of the node's first process.
 
 use std::time::Duration;
 
@@ -33,7 +35,8 @@ pub(super) struct Timerfds {
     cancellable: IndexSet<Timerfd>,
     /// Those that a step has cancelled, until the program reads or sets them.
     cancelled: IndexSet<Timerfd>,
-    /// Those of them that are not readable yet. A clock may step during a call, in which no other one can be injected.
+    /// Those of them that are not readable yet.
+    /// A clock may step during a call, in which no other one can be injected.
     unannounced: IndexSet<Timerfd>,
 }
 
@@ -75,7 +78,8 @@ pub(crate) fn report_cancellation(caller: &mut Caller<'_>, fd: i32) -> Option<Ac
     Some(fail(libc::ECANCELED))
 }
 
-/// Returns the timerfd with this descriptor, or `None` for any other file. Its tag is 0 until it is first set.
+/// Returns the timerfd with this descriptor, or `None` for any other file.
+/// Its tag is 0 until it is first set.
 fn read_timerfd(pid: i32, fd: i32) -> Option<Timerfd> {
     let fdinfo = read_proc(&format!("{pid}/fdinfo/{fd}"));
     let clock = ClockKind::from_id(find_field(&fdinfo, "clockid:")?.parse().ok()?);
@@ -184,7 +188,8 @@ pub(super) fn expire_timerfd(node: &mut Node, timerfd: Timerfd, count: u64) {
         .inject(id, &ticks, &|ticks| Syscall::new(libc::SYS_ioctl, &[fd as u64, TFD_IOC_SET_TICKS, ticks]))
         .is_err()
     {
-        // Kernels without CONFIG_CHECKPOINT_RESTORE refuse this call. Let the timer expire in real time instead.
+        // Kernels without CONFIG_CHECKPOINT_RESTORE refuse this call.
+        // Let the timer expire in real time instead.
         set_kernel_timer(node, id, fd, timerfd, Duration::from_nanos(1));
         std::thread::sleep(KERNEL_TIMER_DELAY);
     }

@@ -2,7 +2,8 @@
 
 use crate::table::Syscall;
 
-/// The start of a thread's latest wait. One that has timed out and begins again for the same thing continues, as in a polling loop.
+/// The start of a thread's latest wait.
+/// One that has timed out and begins again for the same thing continues, as in a polling loop.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct WaitStart {
     /// In nanoseconds.

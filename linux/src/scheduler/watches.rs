@@ -1,7 +1,9 @@
-//! Copies of the files that blocked threads wait for. Polling the copies tells which threads can continue, without running any of them.
+//! Copies of the files that blocked threads wait for.
+//! Polling the copies tells which threads can continue, without running any of them.
 //!
-//! A copy (pidfd_getfd(2)) exists only during the wait, as does the kernel's own reference to the file. Copies may be unavailable at any
-//! time: on old kernels, in sandboxes, or if this process is short of descriptors. So they only save retries, and never change a run.
+//! A copy (pidfd_getfd(2)) exists only during the wait, as does the kernel's own reference to the file.
+//! Copies may be unavailable at any time: on old kernels, in sandboxes, or if this process is short of
+//! descriptors. So they only save retries, and never change a run.
 
 use std::collections::BTreeSet;
 use std::mem::MaybeUninit;
@@ -22,8 +24,9 @@ use super::queues::ThreadId;
 use crate::system::count_spare_files;
 use crate::table::MAX_WATCHED_FD;
 
-/// Number of watches that are polled directly. Older ones move to an epoll instance, where idle threads cost nothing. Most waits are
-/// too short for that to pay, because the cost of adding a program's epoll instance grows with its files.
+/// Number of watches that are polled directly. Older ones move to an epoll instance, where idle threads cost
+/// nothing. Most waits are too short for that to pay, because the cost of adding a program's epoll instance
+/// grows with its files.
 const MAX_RECENT_WATCHES: usize = 8;
 
 /// Number of events that one call of epoll_wait(2) returns at most.
@@ -32,7 +35,8 @@ const EVENTS_PER_CALL: usize = 64;
 /// Number of descriptors that the watches of all nodes may still open.
 static SPARE_FILES: LazyLock<AtomicI64> = LazyLock::new(|| count_spare_files().cast_signed().into());
 
-/// An open file that counts against [`SPARE_FILES`]. It need not be a socket; if it is not, the methods of sockets fail.
+/// An open file that counts against [`SPARE_FILES`].
+/// It need not be a socket; if it is not, the methods of sockets fail.
 #[derive(Debug)]
 pub(crate) struct SpareFile(pub(crate) UnixStream);
 

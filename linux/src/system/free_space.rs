@@ -1,4 +1,5 @@
-//! Reads how much memory this process may still use, and how much room a file system has. Systems without /proc report no memory.
+//! Reads how much memory this process may still use, and how much room a file system has.
+//! Systems without /proc report no memory.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -47,7 +48,8 @@ struct Group {
     limit_bytes: u64,
 }
 
-/// The limited groups among that of this process and its ancestors. In a container, only the root may be visible.
+/// The limited groups among that of this process and its ancestors.
+/// In a container, only the root may be visible.
 static GROUPS: LazyLock<Vec<Group>> = LazyLock::new(|| {
     /// Version 1 shows a number above this for a group without a limit.
     const MAX_LIMIT_BYTES: u64 = 1 << 62;

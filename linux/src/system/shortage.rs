@@ -1,7 +1,9 @@
-//! Notices that the machine cannot carry out a run of programs: it is about to run out of memory or of room for disks, or denies a right.
+//! Notices that the machine cannot carry out a run of programs: it is about to run out of memory or of room
+//! for disks, or denies a right.
 //!
-//! Such a run has no result. Its processes are killed, and it is repeated alone or ends the command with an error. So a node never sees a
-//! shortage in a run that counts. A run stays on one thread, and the state here belongs to the run of the calling thread.
+//! Such a run has no result. Its processes are killed, and it is repeated alone or ends the command with an
+//! error. So a node never sees a shortage in a run that counts. A run stays on one thread, and the state here
+//! belongs to the run of the calling thread.
 
 use std::cell::RefCell;
 use std::io;
@@ -16,14 +18,16 @@ use rustix::process::Signal;
 
 use super::free_space::{self, Space};
 
-/// Bytes of memory that stay free, or an eighth of all if that is less. They cover what nodes can take between two checks.
+/// Bytes of memory that stay free, or an eighth of all if that is less.
+/// They cover what nodes can take between two checks.
 const MEMORY_RESERVE_BYTES: u64 = 256 << 20;
 /// The same for the file system with the disks.
 const FILE_RESERVE_BYTES: u64 = 32 << 20;
 
 /// The machine is checked again after this real time. A check reads several files.
 const CHECK_PERIOD: Duration = Duration::from_millis(10);
-/// It is also checked when a run has claimed one part in this many of the reserve for files. So that reserve is enough for as many runs.
+/// It is also checked when a run has claimed one part in this many of the reserve for files.
+/// So that reserve is enough for as many runs.
 const RESERVE_PARTS: u64 = 32;
 
 const ADVICE: &str = "run fewer nodes or fewer jobs, or let them store less (--disk-size)";
@@ -107,7 +111,8 @@ fn find_shortage(needed_bytes: u64, files: Option<Space>) -> Option<String> {
     ))
 }
 
-/// Announces that the run is about to store this many bytes. With 0, only looks at what its processes have taken.
+/// Announces that the run is about to store this many bytes.
+/// With 0, only looks at what its processes have taken.
 ///
 /// # Errors
 /// If the run has a shortage. The caller must then not store the bytes.
@@ -128,7 +133,8 @@ pub fn report(reason: String) {
     WATCH.with_borrow_mut(|watch| _ = watch.shortage.get_or_insert(reason));
 }
 
-/// Looks for a shortage that has ended a process between two checks: the kernel has killed it, or a mapped file could not grow.
+/// Looks for a shortage that has ended a process between two checks: the kernel has killed it, or a mapped
+/// file could not grow.
 pub fn examine_exit(status: ExitStatus) {
     let kills_before = WATCH.with_borrow(|watch| watch.memory_kills);
     match status.signal().and_then(Signal::from_named_raw) {

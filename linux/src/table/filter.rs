@@ -1,8 +1,9 @@
 //! Compiles the table into seccomp filters (seccomp(2)), which stop a program for its tracer.
 //!
-//! A process installs them before it executes the program. They stay in force across exec, and child processes inherit them. Those for a
-//! disk and for sockets only add to the first. The kernel runs each filter twice for each stop, so a filter finds a call by a binary
-//! search; the plain version would compare it with every row.
+//! A process installs them before it executes the program. They stay in force across exec, and child
+//! processes inherit them. Those for a disk and for sockets only add to the first. The kernel runs each
+//! filter twice for each stop, so a filter finds a call by a binary search; the plain version would compare
+//! it with every row.
 
 use std::io;
 
@@ -29,8 +30,9 @@ const X86_64: u32 = 0xc000_003e;
 const TRAP: sock_filter = instruction(BPF_RET, libc::SECCOMP_RET_TRACE);
 const ALLOW: sock_filter = instruction(BPF_RET, libc::SECCOMP_RET_ALLOW);
 
-/// Makes this process stop for its tracer at the calls that are trapped in every run, and when it reads the time by RDTSC.
-/// Also turns off address randomization for the program that it will execute, because some programs sort by address.
+/// Makes this process stop for its tracer at the calls that are trapped in every run, and when it reads the
+/// time by RDTSC. Also turns off address randomization for the program that it will execute, because some
+/// programs sort by address.
 ///
 /// # Errors
 /// If the system refuses the filter. The tracer later finds out what the system has refused.
@@ -40,7 +42,8 @@ pub fn trap_environment_calls() -> io::Result<()> {
     apply_filter(&compile(ROWS, |row| &row.trap_in_any_run, TRAP)).map_err(io::Error::other)
 }
 
-/// Makes this process stop for its tracer at calls that may concern its simulated disk. In a process without a tracer these calls fail.
+/// Makes this process stop for its tracer at calls that may concern its simulated disk.
+/// In a process without a tracer these calls fail.
 ///
 /// # Errors
 /// If the system refuses the filter. The program must not run then, because its files would be real.
@@ -56,7 +59,8 @@ pub fn trap_socket_calls() -> io::Result<()> {
     apply_filter(&compile(ROWS, |row| &row.trap_with_sockets, TRAP)).map_err(io::Error::other)
 }
 
-/// Returns the instructions of a filter that traps write(2) to any file but stdin, stdout and stderr, each as one word.
+/// Returns the instructions of a filter that traps write(2) to any file but stdin, stdout and stderr, each as
+/// one word.
 pub(crate) fn encode_write_filter() -> Vec<u64> {
     let write = super::call(libc::SYS_write, "write").or_in_any_run(Condition::Between(0, 3..=u32::MAX));
     let encode = |each: &sock_filter| {
@@ -65,7 +69,8 @@ pub(crate) fn encode_write_filter() -> Vec<u64> {
     compile(&[write], |row| &row.trap_in_any_run, ALLOW).iter().map(encode).collect()
 }
 
-/// Returns a filter that traps a call if the condition in this column of its row holds. `undecided` is the verdict on calls without a row.
+/// Returns a filter that traps a call if the condition in this column of its row holds.
+/// `undecided` is the verdict on calls without a row.
 fn compile(rows: &[Row], column: fn(&Row) -> &Condition, undecided: sock_filter) -> Code {
     // The first number of each range, and the code for its calls.
     let mut ranges = vec![(0, vec![undecided.clone()])];
@@ -132,7 +137,8 @@ fn choose(condition: &Condition, yes: Code, no: Code) -> Code {
     }
 }
 
-/// Compares the loaded word with `value`. Both branches must end with a verdict. Only an unconditional jump can pass 255 instructions.
+/// Compares the loaded word with `value`. Both branches must end with a verdict.
+/// Only an unconditional jump can pass 255 instructions.
 fn branch(comparison: u32, value: u32, yes: Code, no: Code) -> Code {
     let test = instruction(BPF_JMP | comparison, value);
     let head = match u8::try_from(no.len()) {

@@ -4,7 +4,8 @@ use std::ops::RangeInclusive;
 
 use super::Owner;
 
-/// What is known about a system call, or about one case of it. A call is trapped if one of the three conditions for its run holds.
+/// What is known about a system call, or about one case of it.
+/// A call is trapped if one of the three conditions for its run holds.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(super) number: i64,
@@ -20,24 +21,26 @@ pub(crate) struct Row {
     pub(crate) mask: Mask,
     pub(super) paths: &'static [PathIndices],
     pub(super) follows: Follows,
-    /// Whether the call only looks its path up, or opens it. Such a path may lead into /proc, and a template may pass the call.
+    /// Whether the call only looks its path up, or opens it.
+    /// Such a path may lead into /proc, and a template may pass the call.
     pub(crate) is_lookup: bool,
     pub(crate) id_inputs: &'static [IdInput],
     pub(crate) id_outputs: &'static [IdOutput],
     pub(crate) in_template: InTemplate,
-    /// The call's name in the report of a stall, if it can stall. Calls for memory, signal masks and the time cannot: runtimes make many,
-    /// and they share nothing.
+    /// The call's name in the report of a stall, if it can stall.
+    /// Calls for memory, signal masks and the time cannot: runtimes make many, and they share nothing.
     pub(crate) stall_name: Option<&'static str>,
     /// Whether a stall comes before a write or another change of files.
     pub(crate) stalls_write: bool,
-    /// The errno with which the call fails for a node with a disk: ENOSYS, as on an old kernel, if it would reach files unseen; EPERM, as
-    /// in a container, if it would change what paths mean.
+    /// The errno with which the call fails for a node with a disk: ENOSYS, as on an old kernel, if it would
+    /// reach files unseen; EPERM, as in a container, if it would change what paths mean.
     pub(crate) errno_with_disk: Option<i32>,
     /// The call's name in the report of a failing run, if it is not simulated.
     pub(crate) gap: Option<&'static str>,
 }
 
-/// A test of the argument with this index, which the seccomp filter can make. All but `Above` look only at its low 32 bits.
+/// A test of the argument with this index, which the seccomp filter can make.
+/// All but `Above` look only at its low 32 bits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Condition {
     Never,
@@ -116,7 +119,8 @@ pub(crate) enum Timeout {
     Span(usize),
     /// A duration. The next argument points to the place for the time that is left after a signal.
     Sleep(usize),
-    /// A duration, which the call replaces by the time that is left. The second number is the unit of its fraction, in nanoseconds.
+    /// A duration, which the call replaces by the time that is left.
+    /// The second number is the unit of its fraction, in nanoseconds.
     Countdown(usize, u64),
     Deadline(usize, Clock),
 }
@@ -139,7 +143,8 @@ pub(crate) enum Mask {
     Behind(usize),
 }
 
-/// The indices of a call's arguments for one path: the descriptor of the folder in which it begins, and the text.
+/// The indices of a call's arguments for one path: the descriptor of the folder in which it begins, and the
+/// text.
 pub(super) type PathIndices = (Option<usize>, usize);
 
 /// Whether a call follows a symbolic link at the end of its first path. A second path is never followed.
@@ -173,7 +178,8 @@ pub(crate) enum IdKind {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum IdInput {
     Argument(usize, IdKind),
-    /// The second argument. It is a task if the first has this value, and a group if the first has the next value.
+    /// The second argument.
+    /// It is a task if the first has this value, and a group if the first has the next value.
     Chosen(i32),
     /// A 32-bit word at an offset from where an argument points.
     Word(usize, u64, IdKind),
@@ -209,10 +215,12 @@ pub(crate) enum IdOutput {
 pub(crate) enum InTemplate {
     /// The template stops before the call, unless that is a lookup.
     Stops,
-    /// The call changes nothing outside the process, a fork inherits what it changes inside, and its result is the same in every run.
+    /// The call changes nothing outside the process, a fork inherits what it changes inside, and its result
+    /// is the same in every run.
     Harmless,
     HarmlessIf(fn([i32; 6]) -> bool),
-    /// The call only creates a descriptor whose state forks would share. It is harmless if that is closed again before the fork.
+    /// The call only creates a descriptor whose state forks would share.
+    /// It is harmless if that is closed again before the fork.
     OpensSharedFile,
 }
 
@@ -300,7 +308,8 @@ impl Row {
         Row { mask, ..self }
     }
 
-    /// Names the paths of a call. It is then trapped with sockets, too, because the files of the resolver are the node's own.
+    /// Names the paths of a call.
+    /// It is then trapped with sockets, too, because the files of the resolver are the node's own.
     pub(super) const fn paths(self, paths: &'static [PathIndices], follows: Follows) -> Row {
         Row { paths, follows, trap_with_sockets: Condition::Always, ..self }
     }

@@ -1,4 +1,5 @@
-//! A system call with its arguments, and what the table says about it. Nothing here reads the memory of the program.
+//! A system call with its arguments, and what the table says about it.
+//! Nothing here reads the memory of the program.
 
 use nix::libc::{self, user_regs_struct};
 
@@ -11,7 +12,8 @@ static UNDECIDED: Row = call(-1, "unknown").trap(Owner::Refused(libc::ENOSYS));
 /// All numbers in the table are below this.
 const NUMBER_LIMIT: usize = 1_024;
 
-/// For each number, the index of its first row, or else of the next row. Building it checks that the rows are sorted.
+/// For each number, the index of its first row, or else of the next row.
+/// Building it checks that the rows are sorted.
 static FIRST_ROWS: [u16; NUMBER_LIMIT] = {
     let (mut indices, mut number, mut index) = ([0; NUMBER_LIMIT], 0, 0);
     while number < NUMBER_LIMIT {
@@ -47,7 +49,8 @@ pub(crate) struct CallPath {
 }
 
 impl CallPath {
-    /// Returns the argument for a path that the tracer resolves from this descriptor, without following a link at its end.
+    /// Returns the argument for a path that the tracer resolves from this descriptor, without following a
+    /// link at its end.
     pub(crate) fn of_descriptor(folder: i32) -> CallPath {
         CallPath {
             index: 0,
@@ -72,7 +75,8 @@ impl Syscall {
         Syscall { number: registers.orig_rax.cast_signed(), arguments: [rdi, rsi, rdx, r10, r8, r9] }
     }
 
-    /// Writes the arguments to the registers of a thread that is about to make a system call. Does not change the call number.
+    /// Writes the arguments to the registers of a thread that is about to make a system call.
+    /// Does not change the call number.
     pub(crate) fn write_arguments(&self, registers: &mut user_regs_struct) {
         let [rdi, rsi, rdx, r10, r8, r9] = self.arguments;
         *registers = user_regs_struct { rdi, rsi, rdx, r10, r8, r9, ..*registers };

@@ -1,6 +1,7 @@
 //! Owns the calls whose descriptor may be a file on the disk, a simulated socket, or any other file.
 //!
-//! A descriptor is only one of these, so at most one part takes a call. What none takes is left to the kernel.
+//! A descriptor is only one of these, so at most one part takes a call.
+//! What none takes is left to the kernel.
 
 use std::io;
 
@@ -40,7 +41,8 @@ pub(super) fn transfer(
     action.unwrap_or_else(|| caller.leave_to_kernel())
 }
 
-/// Handles a call that is only for sockets. With a disk or a simulated network, no address of a Unix socket passes unchecked.
+/// Handles a call that is only for sockets.
+/// With a disk or a simulated network, no address of a Unix socket passes unchecked.
 pub(super) fn handle_socket_call(
     caller: &mut Caller<'_>,
     files: &mut NodeFiles,
@@ -64,7 +66,8 @@ pub(super) fn copy(
     sockets: &mut Sockets,
     copy: FileCopy,
 ) -> Action {
-    // The kernel would copy the real content. Linux refuses to splice many such files, so programs then read them.
+    // The kernel would copy the real content.
+    // Linux refuses to splice many such files, so programs then read them.
     let is_emulated = |name: String| {
         has_emulated_content(&name)
             || (sockets.is_some() && name.starts_with("/proc/") && name.contains("/net/"))
@@ -96,7 +99,8 @@ pub(super) fn attempt_copy(
     }
 }
 
-/// Replaces the EPIPE of a write with the pending error of its socket. Returns whether it did, and so SIGPIPE must be dropped.
+/// Replaces the EPIPE of a write with the pending error of its socket.
+/// Returns whether it did, and so SIGPIPE must be dropped.
 pub(super) fn report_write_error(node: &mut Node, id: ThreadId, sockets: &mut Sockets) -> bool {
     let registers = node.scheduler.thread(id).tracee.registers();
     let failed = registers.filter(|registers| registers.rax.cast_signed() == -i64::from(EPIPE));
@@ -108,7 +112,8 @@ pub(super) fn report_write_error(node: &mut Node, id: ThreadId, sockets: &mut So
     errno.inspect(|errno| caller.tracee.set_result((-errno).into())).is_some()
 }
 
-/// Carries out the network's answer to a call. Returns `None` if the kernel can treat the call like any other.
+/// Carries out the network's answer to a call.
+/// Returns `None` if the kernel can treat the call like any other.
 fn pass_to_network(caller: &mut Caller<'_>, sockets: &mut Sockets, request: SocketCall) -> Option<Action> {
     Some(match ask_network(caller, sockets, request)? {
         Ok(SocketOutcome::Returns(result)) => caller.complete(result),

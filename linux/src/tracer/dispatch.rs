@@ -1,4 +1,5 @@
-//! Passes each trapped call to the one owner that its row names, with its decoded arguments and the state that this owner needs.
+//! Passes each trapped call to the one owner that its row names, with its decoded arguments and the state
+//! that this owner needs.
 
 use nix::libc::EPERM;
 

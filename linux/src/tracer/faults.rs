@@ -47,8 +47,8 @@ fn is_read_of_wall_clock(call: &Syscall) -> bool {
 }
 
 impl Tracer {
-    /// Sets the faults of sockets from now on. Returns whether one has hit at once, which the program sees after
-    /// `exchange_packets`.
+    /// Sets the faults of sockets from now on.
+    /// Returns whether one has hit at once, which the program sees after `exchange_packets`.
     pub fn set_socket_faults(
         &mut self,
         connections: Vec<ConnectionFault>,

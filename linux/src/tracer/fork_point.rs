@@ -1,6 +1,8 @@
-//! Where the startup of a template ends: before the first system call after which a fork could differ from a started process.
+//! Where the startup of a template ends: before the first system call after which a fork could differ from a
+//! started process.
 //!
-//! A template stops at every call, and passes only those that the table knows to be harmless, and lookups of files that do not change.
+//! A template stops at every call, and passes only those that the table knows to be harmless, and lookups of
+//! files that do not change.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -17,7 +19,8 @@ use crate::table::{CallPath, InTemplate, PathCall, Syscall, is_for_change};
 #[derive(Clone, Debug)]
 pub struct ForkPoint {
     seeds: Seeds,
-    /// Whether to pass the first call whatever it is. A fork begins at the very call at which its template has stopped.
+    /// Whether to pass the first call whatever it is.
+    /// A fork begins at the very call at which its template has stopped.
     skips_first_call: bool,
     /// Why the process has stopped, once it has.
     obstacle: Option<Obstacle>,
@@ -46,7 +49,8 @@ enum Obstacle {
 }
 
 impl ForkPoint {
-    /// Returns the fork point of a template for all seeds. It lies before any look at `unstable_paths`, or at files newer than the first run.
+    /// Returns the fork point of a template for all seeds.
+    /// It lies before any look at `unstable_paths`, or at files newer than the first run.
     pub fn for_all_seeds(unstable_paths: IndexSet<PathBuf>, first_run_at: SystemTime) -> ForkPoint {
         ForkPoint {
             seeds: Seeds::All,
@@ -58,7 +62,8 @@ impl ForkPoint {
         }
     }
 
-    /// Returns a fork point that may lie after the seeding of Python's generators, which each fork then repeats.
+    /// Returns a fork point that may lie after the seeding of Python's generators, which each fork then
+    /// repeats.
     pub fn past_python_seeding(&self) -> ForkPoint {
         ForkPoint { generators: Some(Generators::default()), ..self.clone() }
     }
@@ -68,7 +73,8 @@ impl ForkPoint {
         ForkPoint { seeds: Seeds::One, obstacle: None, generators: None, ..self.clone() }
     }
 
-    /// If the template has stopped before it opens a file that forks would share, returns the next fork point of a fork that opens it.
+    /// If the template has stopped before it opens a file that forks would share, returns the next fork point
+    /// of a fork that opens it.
     pub fn past_shared_file(&self) -> Option<ForkPoint> {
         (self.obstacle == Some(Obstacle::SharedFile)).then(|| ForkPoint {
             skips_first_call: true,
@@ -114,7 +120,8 @@ impl ForkPoint {
         self.is_reached()
     }
 
-    /// Records the file that a call with a path looks at. Returns `None` if the call may change the file, or if the file is not stable.
+    /// Records the file that a call with a path looks at.
+    /// Returns `None` if the call may change the file, or if the file is not stable.
     fn record_read(&mut self, usage: PathCall, argument: CallPath, process: &Process) -> Option<()> {
         let path = String::from_utf8(process.memory.read_string(argument.address)?).ok()?;
         let access = match usage {

@@ -9,7 +9,8 @@ use crate::ptrace::tracee::Injection;
 use crate::system::proc::{find_field, read_proc};
 use crate::table::Syscall;
 
-/// An open file of a template. Each fork opens it again, because processes that share an open file also share its position.
+/// An open file of a template.
+/// Each fork opens it again, because processes that share an open file also share its position.
 pub(super) struct OpenFile {
     fd: u64,
     kind: FileKind,

@@ -1,5 +1,5 @@
-//! The files that a template has looked at during its startup. It serves only while they are unchanged: a node may read at its
-//! start what it has written before a crash.
+//! The files that a template has looked at during its startup.
+//! It serves only while they are unchanged: a node may read at its start what it has written before a crash.
 
 use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
@@ -9,7 +9,8 @@ use rumormill_node::base::hash::{IndexMap, IndexSet};
 
 use crate::files::host::changed_at;
 
-/// Time after a change of a file within which another change may leave the file's times as they are. It exceeds a tick of the kernel.
+/// Time after a change of a file within which another change may leave the file's times as they are.
+/// It exceeds a tick of the kernel.
 const TIMESTAMP_GRANULARITY: Duration = Duration::from_millis(15);
 
 /// What a call finds out about a file.
@@ -26,7 +27,8 @@ pub(super) enum Access {
 enum Finding {
     Nothing,
     Link(PathBuf),
-    /// `changed_at` is `None` for a folder that is not listed, because its times change with each new file in it.
+    /// `changed_at` is `None` for a folder that is not listed, because its times change with each new file in
+    /// it.
     File {
         inode: u64,
         mode: u32,
@@ -41,7 +43,8 @@ pub(super) struct ReadFiles {
     findings: IndexMap<(PathBuf, Access), Finding>,
     /// Files that keep changing. A template stops before it looks at one.
     unstable_paths: IndexSet<PathBuf>,
-    /// A file that is newer than this may come from a run, and has virtual times there. A template stops before it, too.
+    /// A file that is newer than this may come from a run, and has virtual times there.
+    /// A template stops before it, too.
     first_run_at: SystemTime,
 }
 
@@ -50,7 +53,8 @@ impl ReadFiles {
         ReadFiles { findings: IndexMap::default(), unstable_paths, first_run_at }
     }
 
-    /// Records the state of a file before the template looks at it. Returns `None` if the template must not do so.
+    /// Records the state of a file before the template looks at it.
+    /// Returns `None` if the template must not do so.
     #[expect(clippy::disallowed_methods, reason = "the times of files are real")]
     pub(super) fn record(&mut self, path: PathBuf, access: Access) -> Option<()> {
         // These describe the process and the machine, and their attributes mean nothing.

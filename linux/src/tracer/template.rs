@@ -1,7 +1,8 @@
 //! A template: a process that has been started once, and from which the processes of many nodes are forked.
 //!
-//! It is stopped [before the first call](super::fork_point) after which a fork could differ from a process that was started: one that starts a
-//! thread, writes a file, reads input or draws a random number. Seeds of [Python's generators](crate::machine::python_random) do not count.
+//! It is stopped [before the first call](super::fork_point) after which a fork could differ from a process
+//! that was started: one that starts a thread, writes a file, reads input or draws a random number. Seeds of
+//! [Python's generators](crate::machine::python_random) do not count.
 
 use std::io;
 use std::os::fd::{AsRawFd as _, OwnedFd};
@@ -65,7 +66,8 @@ impl Tracer {
 }
 
 impl Template {
-    /// Takes a process that has run to its fork point. Returns `None` if a fork would share memory, files or random numbers with it.
+    /// Takes a process that has run to its fork point.
+    /// Returns `None` if a fork would share memory, files or random numbers with it.
     pub fn new(tracer: &mut Tracer) -> Option<Template> {
         let mut fork_point = tracer.turns.fork_point.take().filter(ForkPoint::is_reached)?;
         let Process { pid, generators, memory, .. } = tracer.node.root_mut();

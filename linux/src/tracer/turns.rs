@@ -1,4 +1,5 @@
-//! Runs the threads of a node one at a time: carries out the action of the thread whose turn it is, and handles its next stop.
+//! Runs the threads of a node one at a time: carries out the action of the thread whose turn it is, and
+//! handles its next stop.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -21,10 +22,12 @@ use crate::table::Syscall;
 /// Number of emulated or attempted calls after which other threads get a turn.
 const MAX_HANDLED_CALLS: u32 = 1_000;
 
-/// The same limit for calls that are passed to the kernel, such as stat(2). A program makes thousands of them while it starts.
+/// The same limit for calls that are passed to the kernel, such as stat(2).
+/// A program makes thousands of them while it starts.
 const MAX_PASSED_CALLS: u32 = 5_000;
 
-/// CPU time without a system call after which a thread is preempted, because it may be spinning until another thread acts.
+/// CPU time without a system call after which a thread is preempted, because it may be spinning until another
+/// thread acts.
 const FIRST_TIME_SLICE: Duration = Duration::from_secs(2);
 /// Replaces `FIRST_TIME_SLICE` after the first preemption, since the program is then likely to spin again.
 const LATER_TIME_SLICE: Duration = Duration::from_millis(5);
@@ -56,7 +59,8 @@ pub(super) struct Turns {
     pub(super) stalls: Stalls,
 }
 
-/// The trapped system calls since the last switch between threads. The watchdog does not preempt a thread that makes any.
+/// The trapped system calls since the last switch between threads.
+/// The watchdog does not preempt a thread that makes any.
 #[derive(Debug, Default)]
 struct CallCounts {
     handled: u32,
@@ -64,7 +68,8 @@ struct CallCounts {
 }
 
 impl Tracer {
-    /// Runs threads for at most `max_stops` ptrace stops. Returns early if the watchdog interrupts a thread that is computing.
+    /// Runs threads for at most `max_stops` ptrace stops.
+    /// Returns early if the watchdog interrupts a thread that is computing.
     pub fn run(&mut self, max_stops: u32) -> Progress {
         for _ in 0..max_stops {
             if self.has_ended() {
@@ -97,9 +102,11 @@ impl Tracer {
         Progress::Busy
     }
 
-    /// Returns whether a thread that does not stop computing may be polling for another one, which needs virtual time to pass.
+    /// Returns whether a thread that does not stop computing may be polling for another one, which needs
+    /// virtual time to pass.
     ///
-    /// That is so if threads have been preempted for each other, or if another thread of its process waits for a deadline or a sync.
+    /// That is so if threads have been preempted for each other, or if another thread of its process waits
+    /// for a deadline or a sync.
     pub fn may_poll_for_thread(&self) -> bool {
         let threads = || self.node.scheduler.threads.values();
         let needs_time = |thread: &Thread| matches!(thread.wait, Some((_, Some(_)) | (WaitKind::Sync, _)));
@@ -198,7 +205,8 @@ impl Tracer {
         } else {
             tracee.resume(signal);
         }
-        // A thread that runs program code may unblock others. A thread that only retries a blocked call cannot.
+        // A thread that runs program code may unblock others.
+        // A thread that only retries a blocked call cannot.
         if thread.pending.is_none() {
             self.node.scheduler.retry_blocked();
         }
@@ -280,7 +288,8 @@ impl Tracer {
         let thread = self.node.scheduler.thread(id);
         let is_first_try = thread.pending.is_none() && !thread.has_blocked_in_kernel;
         if is_first_try && self.turns.calls.passed >= MAX_PASSED_CALLS {
-            // The call begins again later: other threads may change its files, and the tracer must see them as the kernel does.
+            // The call begins again later: other threads may change its files, and the tracer must see them
+            // as the kernel does.
             thread.tracee.postpone_call(RESTART_ALWAYS);
             return self.node.scheduler.yield_to_others(id, Action::Continue);
         }
@@ -297,8 +306,9 @@ impl Tracer {
         }
     }
 
-    /// Handles a SIGSTOP from the watchdog: restarts an interrupted system call, parks a thread that spins, or preempts one that has used
-    /// up its time slice. These stops occur at random times, so they must have no other effect on the program.
+    /// Handles a SIGSTOP from the watchdog: restarts an interrupted system call, parks a thread that spins,
+    /// or preempts one that has used up its time slice. These stops occur at random times, so they must have
+    /// no other effect on the program.
     fn handle_watchdog(&mut self, id: ThreadId) -> Action {
         let node = &mut self.node;
         let tracee = node.scheduler.thread(id).tracee;
@@ -331,7 +341,8 @@ impl Tracer {
         node.scheduler.yield_to_others(id, Action::Continue)
     }
 
-    /// Records a caveat if the system has refused to install the seccomp filter or to disable address space randomization.
+    /// Records a caveat if the system has refused to install the seccomp filter or to disable address space
+    /// randomization.
     pub(super) fn check_sandbox(&mut self) {
         let pid = self.node.root_pid;
         // A container may add filters, so compare with this process. Older kernels report no count.

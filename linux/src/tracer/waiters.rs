@@ -144,7 +144,8 @@ impl Tracer {
         blocker.unwrap_or(Blocker::Input)
     }
 
-    /// Recognises a `pthread_mutex_t` of glibc. A waiter expects the value 2, and the next words are a count, the holder and the number of users.
+    /// Recognises a `pthread_mutex_t` of glibc.
+    /// A waiter expects the value 2, and the next words are a count, the holder and the number of users.
     fn find_mutex(&self, call: &Syscall, process: &Process, symbols: &Symbols) -> Option<Blocker> {
         let [address, operation, value, ..] = call.arguments;
         let (holder, users) =

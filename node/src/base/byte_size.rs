@@ -49,7 +49,8 @@ impl FromStr for ByteSize {
     fn from_str(text: &str) -> Result<ByteSize, ParseByteSizeError> {
         let parse = || {
             let (number, unit) = split_number_and_unit(text)?;
-            // Accept the common spelling "KB". Other variants, such as "kb" and "Mb", are rejected because they may mean bits.
+            // Accept the common spelling "KB".
+            // Other variants, such as "kb" and "Mb", are rejected because they may mean bits.
             let unit = if unit == "KB" { "kB" } else { unit };
             let (_, unit_bytes) = UNITS.iter().find(|(name, _)| *name == unit)?;
             let bytes = (number.parse::<f64>().ok()? * *unit_bytes as f64).round();

@@ -1,4 +1,5 @@
-//! The date and time of day at which the clocks of external programs begin. Dates are in UTC, without leap seconds, as in POSIX.
+//! The date and time of day at which the clocks of external programs begin.
+//! Dates are in UTC, without leap seconds, as in POSIX.
 
 use std::fmt;
 use std::ops::Range;

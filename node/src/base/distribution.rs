@@ -56,7 +56,8 @@ fn allow_plain_quantity(schema: &mut Schema) {
     allow_string(schema, "Always the same.");
 }
 
-/// Adds a string alternative to the `oneOf` of a distribution's schema, so that "10ms" is valid shorthand for a constant.
+/// Adds a string alternative to the `oneOf` of a distribution's schema, so that "10ms" is valid shorthand for
+/// a constant.
 #[cfg(feature = "schema")]
 pub fn allow_string(schema: &mut Schema, description: &str) {
     if let Some(one_of) = schema.get_mut("oneOf").and_then(|value| value.as_array_mut()) {
@@ -88,14 +89,16 @@ impl<T> From<T> for Distribution<T> {
     }
 }
 
-/// The enum name that `Distribution` passes to `deserialize_enum`, so that our own deserializers can recognize it.
+/// The enum name that `Distribution` passes to `deserialize_enum`, so that our own deserializers can
+/// recognize it.
 pub const TYPE_NAME: &str = "Distribution";
 
 /// Names of the distributions in scenario files.
 static DISTRIBUTIONS: [&str; 4] = ["constant", "uniform", "exponential", "lognormal"];
 
 impl<'de, T: Quantity> Deserialize<'de> for Distribution<T> {
-    /// Parses `{ "<distribution>": <parameters> }`, or a bare quantity such as "10ms", which serde presents as a unit variant.
+    /// Parses `{ "<distribution>": <parameters> }`, or a bare quantity such as "10ms", which serde presents
+    /// as a unit variant.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Distribution<T>, D::Error> {
         deserializer.deserialize_enum(TYPE_NAME, &DISTRIBUTIONS, DistributionVisitor(PhantomData))
     }

@@ -1,6 +1,8 @@
-//! Keeps the name that a method had in an earlier release, so that old programs compile. New code does not use such names.
+//! Keeps the name that a method had in an earlier release, so that old programs compile.
+//! New code does not use such names.
 
-/// Defines a hidden method under its former name, which calls the current one: `former_name!(old => new(self: &Self) -> u32);`.
+/// Defines a hidden method under its former name, which calls the current one:
+/// `former_name!(old => new(self: &Self) -> u32);`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! former_name {

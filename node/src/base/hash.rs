@@ -1,10 +1,12 @@
 //! A hasher that gives equal results on every machine and in every build.
 //!
-//! The hasher absorbs an integer as one 64-bit word (a 128-bit integer as two), and text as little-endian words followed by its length. It
-//! serves digests, hash tables and fingerprints. It does not resist deliberate collisions.
+//! The hasher absorbs an integer as one 64-bit word (a 128-bit integer as two), and text as little-endian
+//! words followed by its length. It serves digests, hash tables and fingerprints. It does not resist
+//! deliberate collisions.
 //!
-//! Digests hash events through `serde`, so they do not depend on the standard library. Timer keys are not serializable, so they use [`hash_of`],
-//! which depends on how Rust derives `Hash`. If a new toolchain changes that, a test fails, and the engine version must be raised.
+//! Digests hash events through `serde`, so they do not depend on the standard library. Timer keys are not
+//! serializable, so they use [`hash_of`], which depends on how Rust derives `Hash`. If a new toolchain
+//! changes that, a test fails, and the engine version must be raised.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
@@ -12,14 +14,16 @@ mod serialized;
 
 pub use serialized::{absorb, stable_hash};
 
-/// Folded multiply: XORs the two halves of the 128-bit product of `word` and a constant. All hashes and random keys are built on it.
+/// Folded multiply: XORs the two halves of the 128-bit product of `word` and a constant.
+/// All hashes and random keys are built on it.
 #[inline]
 pub const fn fold(word: u64) -> u64 {
     let product = (word as u128) * 0xA076_1D64_78BD_642F_u128;
     (product as u64) ^ (product >> 64) as u64
 }
 
-/// The `SplitMix64` finalizer (Stafford's variant 13): a bijection in which every input bit affects all output bits.
+/// The `SplitMix64` finalizer (Stafford's variant 13): a bijection in which every input bit affects all
+/// output bits.
 #[inline]
 pub const fn mix(word: u64) -> u64 {
     let word = (word ^ (word >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -39,7 +43,8 @@ pub type IndexMap<K, V> = indexmap::IndexMap<K, V, BuildWordHasher>;
 /// A hash set that iterates in the order of insertion.
 pub type IndexSet<T> = indexmap::IndexSet<T, BuildWordHasher>;
 
-/// Two hashers that absorb the same input in one pass. The two hashes do not depend on each other, so the CPU computes them in parallel.
+/// Two hashers that absorb the same input in one pass.
+/// The two hashes do not depend on each other, so the CPU computes them in parallel.
 pub type DualHasher = Words<(u64, u64)>;
 
 /// A hasher that absorbs words into one hash state, or into two at once.
@@ -124,7 +129,8 @@ impl<C: HashState> Hasher for Words<C> {
         let (words, tail) = bytes.as_chunks::<8>();
         words.iter().for_each(|word| self.write_u64(u64::from_le_bytes(*word)));
         if !tail.is_empty() {
-            // Packs the remaining bytes into a little-endian word. For so few bytes, a loop is faster than `memcpy`.
+            // Packs the remaining bytes into a little-endian word.
+            // For so few bytes, a loop is faster than `memcpy`.
             self.write_u64(tail.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)));
         }
         self.write_u64(bytes.len() as u64);

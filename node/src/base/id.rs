@@ -1,7 +1,7 @@
 //! Integer ids for nodes and clients, sets of nodes, and cluster membership.
 //!
-//! Names exist only in input and output: scenario files write node 3 as "n3", and the stdio host translates the names that Maelstrom
-//! assigns.
+//! Names exist only in input and output: scenario files write node 3 as "n3", and the stdio host translates
+//! the names that Maelstrom assigns.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -40,7 +40,8 @@ impl NodeId {
         self.0 as usize
     }
 
-    /// Calls `f` with the node's name, such as "n3". Uses a stack buffer, because digests hash millions of names.
+    /// Calls `f` with the node's name, such as "n3".
+    /// Uses a stack buffer, because digests hash millions of names.
     fn with_name<T>(self, f: impl FnOnce(&str) -> T) -> T {
         let mut digits = itoa::Buffer::new();
         let digits = digits.format(self.0).as_bytes();
@@ -61,7 +62,8 @@ impl Hash for NodeId {
 /// Marks a hashed `u128` as a node id: "node" in ASCII, in the high half.
 const NODE_ID_TAG: u128 = 0x6E6F_6465 << 64;
 
-/// Returns the greatest node id in a payload, such as a message. It finds ids by hashing the payload: each id hashes as a `u128` with a tag.
+/// Returns the greatest node id in a payload, such as a message.
+/// It finds ids by hashing the payload: each id hashes as a `u128` with a tag.
 pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
     struct MaxNodeIdFinder(Option<NodeId>);
     impl Hasher for MaxNodeIdFinder {
@@ -127,7 +129,8 @@ fn error_hint(text: &str) -> &'static str {
     }
 }
 
-/// A list of nodes and ranges of nodes, in the order of the scenario file: "n3", "n0..n11" (both ends included).
+/// A list of nodes and ranges of nodes, in the order of the scenario file: "n3", "n0..n11" (both ends
+/// included).
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct NodeSet {
     ranges: Vec<(NodeId, NodeId)>,
@@ -273,7 +276,8 @@ impl<'de> Deserialize<'de> for NodeSet {
     }
 }
 
-/// Returns the schema of a set of nodes that may also be "rest": all nodes that the other side of a fault or link does not name.
+/// Returns the schema of a set of nodes that may also be "rest": all nodes that the other side of a fault or
+/// link does not name.
 #[cfg(feature = "schema")]
 pub fn schema_with_rest(_: &mut SchemaGenerator) -> Schema {
     let names = serde_json::json!({ "type": "string", "pattern": "^(rest|n[0-9]+(\\.\\.n[0-9]+)?)$" });
@@ -305,7 +309,8 @@ pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
 
 /// Cluster membership: the ids in `0..id_count`, except those of removed nodes.
 ///
-/// Removing a node does not renumber the others, so their random keys, ids and positions in the topology stay the same.
+/// Removing a node does not renumber the others, so their random keys, ids and positions in the topology stay
+/// the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Members {
     id_count: u32,
@@ -344,7 +349,8 @@ impl Members {
         self.id_count
     }
 
-    /// Returns the highest present id plus 1. This equals the number of nodes only if all lower ids are present, too.
+    /// Returns the highest present id plus 1.
+    /// This equals the number of nodes only if all lower ids are present, too.
     #[deprecated(
         note = "ids can have gaps: use `majority` or `present_count` for quorums, and `id_count` for tables by id"
     )]

@@ -1,6 +1,7 @@
 //! Enums whose variants are also written as strings, in a released field or in a stored file.
 //!
-//! Such a string is an identifier, not a message: it is never reworded, and only its enum writes and reads it.
+//! Such a string is an identifier, not a message: it is never reworded, and only its enum writes and reads
+//! it.
 
 /// Defines an enum from pairs `Variant = "identifier"`, with the conversions `id` and `from_id`.
 #[doc(hidden)]

@@ -1,4 +1,5 @@
-//! Small types that nodes are built from: ids, times, chances, random streams, values, text. They know nothing of nodes, files or clocks.
+//! Small types that nodes are built from: ids, times, chances, random streams, values, text.
+//! They know nothing of nodes, files or clocks.
 
 pub mod bit_set;
 pub mod byte_size;

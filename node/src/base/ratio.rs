@@ -1,7 +1,8 @@
-//! Numbers that are not integers: a probability ([`Chance`]), the speed of a clock ([`Rate`]) and a [`Quotient`].
+//! Numbers that are not integers: a probability ([`Chance`]), the speed of a clock ([`Rate`]) and a
+//! [`Quotient`].
 //!
-//! Chances and rates influence a run, so they use integer arithmetic, which gives the same result on every platform. A quotient appears only in
-//! reports.
+//! Chances and rates influence a run, so they use integer arithmetic, which gives the same result on every
+//! platform. A quotient appears only in reports.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -58,7 +59,8 @@ pub struct ChanceThreshold(u64);
 impl ChanceThreshold {
     pub const NONE: ChanceThreshold = ChanceThreshold(0);
 
-    /// Returns whether the event happens, by comparing the top 53 bits of a uniformly random word with the threshold.
+    /// Returns whether the event happens, by comparing the top 53 bits of a uniformly random word with the
+    /// threshold.
     #[inline]
     pub const fn happens(self, word: u64) -> bool {
         word >> 11 < self.0
@@ -83,7 +85,8 @@ impl JsonSchema for Chance {
     }
 }
 
-/// The speed of a clock relative to real time: 1 is correct, 2 is twice as fast. Stored as fixed point, in billionths.
+/// The speed of a clock relative to real time: 1 is correct, 2 is twice as fast.
+/// Stored as fixed point, in billionths.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rate(u64);
 
@@ -98,7 +101,8 @@ impl Rate {
 
     /// Returns the rate nearest to this number, or `None` if it is not from 0.001 to 1000.
     pub fn new(rate: f64) -> Option<Rate> {
-        // IEEE 754 defines the results of the product and of the rounding exactly, so every machine computes the same rate.
+        // IEEE 754 defines the results of the product and of the rounding exactly, so every machine computes
+        // the same rate.
         (0.001..=1_000.0).contains(&rate).then(|| Rate((rate * BILLION as f64).round() as u64))
     }
 
@@ -116,7 +120,8 @@ impl Rate {
 
     crate::former_name!(takes => to_real_span(self: Self, span: Span) -> Span);
 
-    /// Returns `(span * factor + bias) / divisor`, saturating. A bias of 0 rounds down, and `divisor - 1` rounds up.
+    /// Returns `(span * factor + bias) / divisor`, saturating.
+    /// A bias of 0 rounds down, and `divisor - 1` rounds up.
     fn mul_div(span: Span, factor: u64, divisor: u64, bias: u64) -> Span {
         let dividend = u128::from(span.as_nanos()) * u128::from(factor) + u128::from(bias);
         Span::from_nanos(u64::try_from(dividend / u128::from(divisor)).unwrap_or(u64::MAX))

@@ -1,8 +1,10 @@
-//! Deterministic random numbers: every random decision has a key of its own, and no two decisions share a generator.
+//! Deterministic random numbers: every random decision has a key of its own, and no two decisions share a
+//! generator.
 //!
-//! A [`Key`] is built from the run's seed, a domain ("net", "node", ...) and words that identify the decision. A [`Stream`] is the generator
-//! seeded with a key. If the same decision occurs several times at one instant, an [`OccurrenceCounter`] numbers the occurrences, so that each
-//! gets its own key. Golden tests ensure that keys never change.
+//! A [`Key`] is built from the run's seed, a domain ("net", "node", ...) and words that identify the
+//! decision. A [`Stream`] is the generator seeded with a key. If the same decision occurs several times at
+//! one instant, an [`OccurrenceCounter`] numbers the occurrences, so that each gets its own key. Golden tests
+//! ensure that keys never change.
 
 use std::convert::Infallible;
 
@@ -120,7 +122,8 @@ impl Stream {
         chance.happens(self.next_word())
     }
 
-    /// Returns a uniformly random duration from `min` to `max`, both included. Returns `min` if `max` is shorter.
+    /// Returns a uniformly random duration from `min` to `max`, both included.
+    /// Returns `min` if `max` is shorter.
     #[inline]
     pub fn span(&mut self, min: Span, max: Span) -> Span {
         let width = max.as_nanos().saturating_sub(min.as_nanos());
@@ -133,12 +136,14 @@ impl Stream {
         ((self.next_word() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
 
-    /// Returns an exponentially distributed duration with this mean, by inversion. It is at most 37 times the mean.
+    /// Returns an exponentially distributed duration with this mean, by inversion.
+    /// It is at most 37 times the mean.
     pub fn exponential(&mut self, mean: Span) -> Span {
         Span::from_nanos((-libm::log(self.unit_float()) * mean.as_nanos() as f64) as u64)
     }
 
-    /// Returns a log-normally distributed duration. `sigma` is the standard deviation of its logarithm (Box-Muller transform).
+    /// Returns a log-normally distributed duration.
+    /// `sigma` is the standard deviation of its logarithm (Box-Muller transform).
     pub fn lognormal(&mut self, median: Span, sigma: f64) -> Span {
         let radius = libm::sqrt(-2.0 * libm::log(self.unit_float()));
         let normal = radius * libm::cos(std::f64::consts::TAU * self.unit_float());
@@ -146,7 +151,8 @@ impl Stream {
         Span::from_nanos((nanos as u64).min(Span::MAX_PARSED.as_nanos()))
     }
 
-    /// Returns a duration with this mean from a Weibull distribution, by inversion. `shape` 1 is the exponential distribution.
+    /// Returns a duration with this mean from a Weibull distribution, by inversion.
+    /// `shape` 1 is the exponential distribution.
     pub fn weibull(&mut self, mean: Span, shape: Rate) -> Span {
         if shape == Rate::ONE {
             return self.exponential(mean);
@@ -179,7 +185,8 @@ impl Stream {
     }
 }
 
-/// Lets nodes use the distributions of the `rand` crates. Only the methods of [`Stream`] itself are guaranteed to be portable.
+/// Lets nodes use the distributions of the `rand` crates.
+/// Only the methods of [`Stream`] itself are guaranteed to be portable.
 impl TryRng for Stream {
     type Error = Infallible;
 
@@ -197,13 +204,15 @@ impl TryRng for Stream {
     }
 }
 
-/// Counts how often each pair of words occurred at the current instant. When the instant changes, all counts are reset.
+/// Counts how often each pair of words occurred at the current instant.
+/// When the instant changes, all counts are reset.
 #[derive(Clone, Debug, Default)]
 pub struct OccurrenceCounter {
     now: Time,
     /// All pairs that occurred at the current instant, in order.
     pairs: Vec<(u64, u64)>,
-    /// Lookups scan `pairs` from this index. The pairs before it are known to differ from all pairs of the current batch.
+    /// Lookups scan `pairs` from this index.
+    /// The pairs before it are known to differ from all pairs of the current batch.
     scan_start: usize,
     /// Number of lookups at the current instant that had to search more than `MAX_LINEAR_SCAN` pairs.
     slow_lookups: usize,
@@ -224,7 +233,8 @@ fn count_equal(pairs: &[(u64, u64)], target: (u64, u64)) -> u64 {
     pairs.iter().map(|pair| u64::from(*pair == target)).sum()
 }
 
-/// Whether the pairs that an [`OccurrenceCounter`] records next may equal pairs that it recorded earlier at the same instant.
+/// Whether the pairs that an [`OccurrenceCounter`] records next may equal pairs that it recorded earlier at
+/// the same instant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MayRepeat {
     No,
@@ -232,8 +242,8 @@ pub enum MayRepeat {
 }
 
 impl OccurrenceCounter {
-    /// Returns how often this pair occurred earlier at the instant `now`, and counts this occurrence. Takes constant time, and does not
-    /// allocate once the buffers have grown.
+    /// Returns how often this pair occurred earlier at the instant `now`, and counts this occurrence.
+    /// Takes constant time, and does not allocate once the buffers have grown.
     #[inline(always)]
     pub fn count_and_record(&mut self, now: Time, pair: (u64, u64)) -> u64 {
         self.advance_to(now);
@@ -243,7 +253,8 @@ impl OccurrenceCounter {
 
     crate::former_name!(next => count_and_record(self: &mut Self, now: Time, key: (u64, u64)) -> u64);
 
-    /// Records an occurrence of the pair in the current batch, which [`begin_batch`](OccurrenceCounter::begin_batch) has started.
+    /// Records an occurrence of the pair in the current batch, which
+    /// [`begin_batch`](OccurrenceCounter::begin_batch) has started.
     #[inline(always)]
     pub fn record(&mut self, pair: (u64, u64)) {
         self.pairs.push(pair);
@@ -255,17 +266,20 @@ impl OccurrenceCounter {
         if self.scan_start == self.pairs.len() { MayRepeat::No } else { MayRepeat::Possibly }
     }
 
-    /// Returns how often the last pair passed to [`record`](OccurrenceCounter::record) occurred earlier at the current instant.
+    /// Returns how often the last pair passed to [`record`](OccurrenceCounter::record) occurred earlier at
+    /// the current instant.
     #[inline(always)]
     pub fn count_earlier(&mut self) -> u64 {
         let (pair, previous) = self.pairs.split_last().expect("`record` is called before this function");
         let candidates = &previous[self.scan_start..];
-        // Fast path: a handler usually sends few messages, all to different nodes. Checking that no pair is equal is cheaper than counting.
+        // Fast path: a handler usually sends few messages, all to different nodes.
+        // Checking that no pair is equal is cheaper than counting.
         let is_first = candidates.len() <= MAX_LINEAR_SCAN && !candidates.iter().any(|other| other == pair);
         if is_first { 0 } else { self.count_earlier_slow_path() }
     }
 
-    /// Counts how often the pair that was just recorded occurred earlier at this instant. Scans the list, or uses a hash table once scans cost too much.
+    /// Counts how often the pair that was just recorded occurred earlier at this instant.
+    /// Scans the list, or uses a hash table once scans cost too much.
     #[inline(never)]
     fn count_earlier_slow_path(&mut self) -> u64 {
         let (pair, previous) = self.pairs.split_last().expect("`record` is called before this function");
@@ -281,7 +295,8 @@ impl OccurrenceCounter {
         }
     }
 
-    /// Starts a batch of pairs at `now`. With [`MayRepeat::No`], lookups may skip the pairs of earlier batches.
+    /// Starts a batch of pairs at `now`.
+    /// With [`MayRepeat::No`], lookups may skip the pairs of earlier batches.
     #[inline(always)]
     pub fn begin_batch(&mut self, now: Time, may_repeat: MayRepeat) {
         self.advance_to(now);
@@ -326,7 +341,8 @@ struct PairSlot {
 }
 
 impl PairCounts {
-    /// Returns how often `pair` occurs in `pairs`. Inserts only the pairs that were appended since the previous call at this instant.
+    /// Returns how often `pair` occurs in `pairs`.
+    /// Inserts only the pairs that were appended since the previous call at this instant.
     #[inline(never)]
     fn count(&mut self, pairs: &[(u64, u64)], pair: (u64, u64)) -> u64 {
         if self.inserted_count == 0 {

@@ -6,7 +6,8 @@ use super::time::{Span, Time};
 
 const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-/// Formats a duration with three significant digits: "4.33 ms", "30.0 s". An exact duration has no trailing zeros: "14 s".
+/// Formats a duration with three significant digits: "4.33 ms", "30.0 s".
+/// An exact duration has no trailing zeros: "14 s".
 pub fn format_span(span: Span) -> String {
     if span == Span::FOREVER {
         return "forever".to_owned();
@@ -41,8 +42,8 @@ pub struct TimeFormat {
 }
 
 impl TimeFormat {
-    /// Returns the shortest format in which all different `times` look different. It has at least two decimals, or three if a time is in the
-    /// first second.
+    /// Returns the shortest format in which all different `times` look different.
+    /// It has at least two decimals, or three if a time is in the first second.
     pub fn telling_apart(times: impl IntoIterator<Item = Time>) -> TimeFormat {
         let mut times: Vec<Time> = times.into_iter().collect();
         times.sort_unstable();

@@ -1,18 +1,19 @@
-//! Text for people: escapes control characters, truncates long text, and splits a quantity into number and unit.
+//! Text for people: escapes control characters, truncates long text, and splits a quantity into number and
+//! unit.
 
 use std::borrow::Cow;
 
 pub mod file_names;
 pub mod log_line;
 
-/// Returns whether `c` is an invisible character that can reorder a line or make different words look the same.
-/// Zero-width joiners do not count, because some scripts and emoji need them.
+/// Returns whether `c` is an invisible character that can reorder a line or make different words look the
+/// same. Zero-width joiners do not count, because some scripts and emoji need them.
 pub fn is_deceptive(c: char) -> bool {
     matches!(c, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
-/// Escapes control characters and invisible characters that reorder text. Text from a node or a file may contain such characters,
-/// which must not reach the terminal.
+/// Escapes control characters and invisible characters that reorder text.
+/// Text from a node or a file may contain such characters, which must not reach the terminal.
 pub fn printable(text: &str) -> String {
     let escape = |c: char| match file_names::raw_byte(c) {
         Some(byte) => format!("\\x{byte:02x}"),
@@ -30,7 +31,8 @@ pub fn truncate_chars(text: &str, max_chars: usize) -> Cow<'_, str> {
     }
 }
 
-/// Splits a text such as "1.5 ms" into its number and its unit. Returns `None` if the text has only digits and dots.
+/// Splits a text such as "1.5 ms" into its number and its unit.
+/// Returns `None` if the text has only digits and dots.
 pub fn split_number_and_unit(text: &str) -> Option<(&str, &str)> {
     let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
     Some((number, unit.trim_start()))

@@ -1,8 +1,9 @@
-//! Virtual time: an instant ([`Time`]), a duration ([`Span`]) and a signed difference between clocks ([`Offset`]), all in whole
-//! nanoseconds.
+//! Virtual time: an instant ([`Time`]), a duration ([`Span`]) and a signed difference between clocks
+//! ([`Offset`]), all in whole nanoseconds.
 //!
-//! Nothing here reads a clock. Instants are virtual in the simulator. For a node that runs on stdin and stdout, they count from the
-//! start of its process. Files write instants and durations as text with a unit, such as "250ms" or "5.01s".
+//! Nothing here reads a clock. Instants are virtual in the simulator. For a node that runs on stdin and
+//! stdout, they count from the start of its process. Files write instants and durations as text with a unit,
+//! such as "250ms" or "5.01s".
 
 use std::fmt;
 use std::ops::{Add, Sub};
@@ -78,7 +79,8 @@ impl Span {
     #[doc(hidden)]
     pub const EVER: Span = Self::FOREVER;
 
-    /// The longest duration that a file may contain: a thousand hours. Sums of a few such durations do not overflow.
+    /// The longest duration that a file may contain: a thousand hours.
+    /// Sums of a few such durations do not overflow.
     pub const MAX_PARSED: Span = Span::from_secs(3_600_000);
 
     #[doc(hidden)]
@@ -119,7 +121,8 @@ impl Span {
         self.0 / 1_000_000
     }
 
-    /// Returns the duration in seconds, for display and for rates. Do not base decisions of a run on this value, since floats round.
+    /// Returns the duration in seconds, for display and for rates.
+    /// Do not base decisions of a run on this value, since floats round.
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / 1e9
     }
@@ -171,7 +174,8 @@ impl fmt::Display for Time {
     }
 }
 
-/// Formats the exact duration in the largest unit that gives a value of at least 1: "1.5s", "20ms", "750us" or "3ns".
+/// Formats the exact duration in the largest unit that gives a value of at least 1: "1.5s", "20ms", "750us"
+/// or "3ns".
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (unit_nanos, unit) = match self.0 {
@@ -273,7 +277,8 @@ impl FromStr for Time {
     type Err = ParseSpanError;
 
     fn from_str(text: &str) -> Result<Time, ParseSpanError> {
-        // Unlike a `Span`, a `Time` is not capped at `Span::MAX_PARSED`: messages carry clock readings, which may be larger.
+        // Unlike a `Span`, a `Time` is not capped at `Span::MAX_PARSED`: messages carry clock readings, which
+        // may be larger.
         parse_nanos(text).map(Time).ok_or_else(|| ParseSpanError::NoLength(text.to_owned()))
     }
 }
@@ -288,7 +293,8 @@ impl FromStr for Offset {
     }
 }
 
-/// Implements `Debug`, serde and `JsonSchema` for a time type. Values are serialized as strings, in the `Display` format of `$format_as`.
+/// Implements `Debug`, serde and `JsonSchema` for a time type.
+/// Values are serialized as strings, in the `Display` format of `$format_as`.
 macro_rules! impl_text_format {
     ($type:ident, $format_as:ident, $pattern:literal, $description:literal) => {
         impl fmt::Debug for $type {

@@ -1,6 +1,7 @@
 //! The neighbours of each node: a line, a grid, a tree or all nodes, built exactly as in Maelstrom.
 //!
-//! A topology is only a hint for the protocol: any node can still send to any other. The lists of `total` are never stored.
+//! A topology is only a hint for the protocol: any node can still send to any other.
+//! The lists of `total` are never stored.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +57,8 @@ pub enum Topology {
 }
 
 impl Topology {
-    /// Returns the neighbours of a node in a cluster of `count` nodes. The list may contain nodes that were removed from the cluster.
+    /// Returns the neighbours of a node in a cluster of `count` nodes.
+    /// The list may contain nodes that were removed from the cluster.
     pub fn neighbours(self, node: NodeId, count: u32) -> Vec<NodeId> {
         let me = u64::from(node.0);
         let node_count = u64::from(count);
@@ -84,12 +86,14 @@ impl Topology {
         candidates.into_iter().filter_map(|id| to_peer(id?)).collect()
     }
 
-    /// Returns the neighbours of all nodes. Unlike a call of `neighbours` for each node, this draws random links only once.
+    /// Returns the neighbours of all nodes.
+    /// Unlike a call of `neighbours` for each node, this draws random links only once.
     pub fn all_neighbours(self, count: u32) -> Vec<Vec<NodeId>> {
         self.all_neighbours_with_seed(count, None)
     }
 
-    /// Returns the neighbours of all nodes. Random links are drawn from the seed; without one, they depend only on the number of nodes.
+    /// Returns the neighbours of all nodes.
+    /// Random links are drawn from the seed; without one, they depend only on the number of nodes.
     pub fn all_neighbours_with_seed(self, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
         if self.is_random() {
             return drawn::draw_links(self, count, seed);
@@ -176,7 +180,8 @@ pub struct Adjacency {
 pub use Adjacency as Layout;
 
 impl Adjacency {
-    /// Computes the neighbours of all members. Absent nodes keep their positions in the topology, but are no node's neighbours.
+    /// Computes the neighbours of all members.
+    /// Absent nodes keep their positions in the topology, but are no node's neighbours.
     pub fn new(topology: Topology, members: &Members) -> Adjacency {
         Adjacency::with_seed(topology, members, None)
     }
@@ -207,7 +212,8 @@ impl Adjacency {
         adjacency
     }
 
-    /// Returns a copy with node `i` renamed to `names[i]`. The copy covers `id_count` ids; those not in `names` have no neighbours.
+    /// Returns a copy with node `i` renamed to `names[i]`.
+    /// The copy covers `id_count` ids; those not in `names` have no neighbours.
     pub fn renamed(&self, names: &[NodeId], id_count: u32) -> Adjacency {
         let mut adjacency = Adjacency::default();
         for name in (0..id_count).map(NodeId) {

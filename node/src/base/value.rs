@@ -1,7 +1,8 @@
-//! Any JSON value, kept exactly as it was written ([`Value`]), and a set of values in order of arrival ([`ValueSet`]).
+//! Any JSON value, kept exactly as it was written ([`Value`]), and a set of values in order of arrival
+//! ([`ValueSet`]).
 //!
-//! Numbers keep all their digits, however large. Equality ignores differences in spelling, such as escapes or key order. A `Value` can be
-//! serialized only as JSON.
+//! Numbers keep all their digits, however large. Equality ignores differences in spelling, such as escapes or
+//! key order. A `Value` can be serialized only as JSON.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -126,7 +127,8 @@ impl Value {
         Ok(Value(ValueRepr::Text(Arc::new(ValueText { original, canonical, integer, author: None }))))
     }
 
-    /// Returns the value with the node that has published it. The author is not compared, hashed or serialized.
+    /// Returns the value with the node that has published it.
+    /// The author is not compared, hashed or serialized.
     #[doc(hidden)]
     pub fn with_author(self, author: Option<NodeId>) -> Value {
         if self.author() == author {
@@ -184,7 +186,8 @@ impl Value {
         if let CompareKey::Int(integer) = self.compare_key() { usize::try_from(integer).ok() } else { None }
     }
 
-    /// Parses the value as an `f64`, ignoring quotes, and returns the bit pattern. So `7`, `7.0` and `"7"` give the same result.
+    /// Parses the value as an `f64`, ignoring quotes, and returns the bit pattern.
+    /// So `7`, `7.0` and `"7"` give the same result.
     pub fn number(&self) -> Option<u64> {
         let number = self.text().trim_matches('"').parse::<f64>().ok().filter(|number| !number.is_nan());
         // Adding 0 turns a negative zero into a positive one.
@@ -203,7 +206,8 @@ impl Value {
     pub fn to_short_text(&self) -> String {
         const MAX_CHARS: usize = 80;
         let text = self.text();
-        // For external programs, values are padded with random letters to their simulated size, as in "7~xkqz". Omit the padding.
+        // For external programs, values are padded with random letters to their simulated size, as in
+        // "7~xkqz". Omit the padding.
         let is_padded = |prefix| text.len() > MAX_CHARS && is_quote_then_number(prefix);
         match text.split_once('~').filter(|(prefix, _)| is_padded(*prefix)) {
             Some((prefix, _)) => format!("{prefix}~..\""),
@@ -223,8 +227,8 @@ impl Value {
         }
     }
 
-    /// Returns a number that identifies the value. For an integer it is that integer; otherwise it is 2^64 plus the canonical text's hash.
-    /// Two texts collide with a probability of 2^-64.
+    /// Returns a number that identifies the value. For an integer it is that integer; otherwise it is 2^64
+    /// plus the canonical text's hash. Two texts collide with a probability of 2^-64.
     #[inline]
     fn identity(&self) -> i128 {
         match self.0 {
@@ -281,7 +285,8 @@ fn is_canonical_integer(integer: i64, json: &str) -> bool {
     json == "0" || (!digits.starts_with(['0', '+']) && (integer < 0) == json.starts_with('-'))
 }
 
-/// Normalises white space in JSON text: one space after each comma and colon, and no other white space outside strings.
+/// Normalises white space in JSON text: one space after each comma and colon, and no other white space
+/// outside strings.
 fn normalize_spacing(json: &str) -> Result<String, ValueError> {
     if json.len() > MAX_TEXT_BYTES {
         return Err(ValueError::TooLong);
@@ -345,7 +350,8 @@ impl Hash for Value {
     }
 }
 
-/// Writes the original JSON. Serializers that are not human-readable, such as the digest's, get an integer or a hash of the text.
+/// Writes the original JSON.
+/// Serializers that are not human-readable, such as the digest's, get an integer or a hash of the text.
 impl Serialize for Value {
     #[inline]
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -379,7 +385,8 @@ impl JsonSchema for Value {
     }
 }
 
-/// Returns whether a payload, such as a message, contains this value in any part that the payload's `Hash` covers.
+/// Returns whether a payload, such as a message, contains this value in any part that the payload's `Hash`
+/// covers.
 pub fn mentions<T: Hash + ?Sized>(payload: &T, value: &Value) -> bool {
     contains_identity(payload, value.identity())
 }
@@ -407,15 +414,18 @@ impl Hasher for ValueFinder {
     }
 }
 
-/// Sentinel that a payload hashes to signal undecodable content. It is outside the range of `Value::identity`.
+/// Sentinel that a payload hashes to signal undecodable content.
+/// It is outside the range of `Value::identity`.
 const UNREADABLE: i128 = 2 << 64;
 
-/// Marks a payload as partly undecodable, for [`has_unreadable_parts`]. Call it from the payload's `Hash` implementation.
+/// Marks a payload as partly undecodable, for [`has_unreadable_parts`].
+/// Call it from the payload's `Hash` implementation.
 pub fn feed_unreadable<H: Hasher>(state: &mut H) {
     state.write_i128(UNREADABLE);
 }
 
-/// Returns whether a payload has undecodable content. If so, it may contain a value even though [`mentions`] returns `false`.
+/// Returns whether a payload has undecodable content.
+/// If so, it may contain a value even though [`mentions`] returns `false`.
 pub fn has_unreadable_parts<T: Hash + ?Sized>(payload: &T) -> bool {
     contains_identity(payload, UNREADABLE)
 }

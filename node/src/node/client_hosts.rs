@@ -1,7 +1,9 @@
-//! The hosts of client programs, which take the requests of a workload and speak a server's own protocol to the nodes.
+//! The hosts of client programs, which take the requests of a workload and speak a server's own protocol to
+//! the nodes.
 //!
-//! They are not members of the cluster: they apply the faults of their links themselves, and their packets are only annotations of a run. Only external programs have
-//! such hosts, and users have a path only to [`PacketHost`].
+//! They are not members of the cluster: they apply the faults of their links themselves, and their packets
+//! are only annotations of a run. Only external programs have such hosts, and users have a path only to
+//! [`PacketHost`].
 
 use std::fmt;
 
@@ -17,26 +19,31 @@ pub trait ClientHosts<N: Node> {
     /// Returns the time before which no further request may begin.
     fn requests_wait_until(&self) -> Time;
 
-    /// Returns the time until which the hosts repeat a final request that has failed. Its timeout counts from then.
+    /// Returns the time until which the hosts repeat a final request that has failed.
+    /// Its timeout counts from then.
     fn repeats_final_requests_until(&self) -> Time;
 
-    /// Begins the check of recovery: from now on requests wait for servers that are not ready, and the hosts repeat none.
+    /// Begins the check of recovery: from now on requests wait for servers that are not ready, and the hosts
+    /// repeat none.
     fn begin_check(&self, now: Time);
 
     /// Returns the nodes whose servers should be ready, but are not.
     fn unready_servers(&self) -> Vec<NodeId>;
 
-    /// Returns how often the server of a node has started. The hosts also restart servers on nodes that stay up.
+    /// Returns how often the server of a node has started.
+    /// The hosts also restart servers on nodes that stay up.
     fn count_starts(&self, node: NodeId) -> u32;
 
     /// Removes and returns the packets that have arrived since the last call, for the observers.
     fn take_packets(&self) -> Vec<HostedPacket<N::Message>>;
 
-    /// Handles an event, also if the node of the context is down. Returns an input that arrives at this node now.
+    /// Handles an event, also if the node of the context is down.
+    /// Returns an input that arrives at this node now.
     fn handle(&self, event: ClientHostEvent<N>, ctx: &mut Context<'_, N>) -> Option<HostedInputOf<N>>;
 }
 
-/// An input from the hosts of clients. Either kind waits while its node is paused, and is lost while the node is down.
+/// An input from the hosts of clients.
+/// Either kind waits while its node is paused, and is lost while the node is down.
 #[derive(Clone, Debug)]
 pub enum HostedInput<M, T> {
     /// A packet.
@@ -55,7 +62,8 @@ pub struct DueEvent {
     pub at: Time,
     /// The node that it concerns.
     pub node: NodeId,
-    /// Whether it only lets a client run. Like the ticks of a node, such events are not counted, so the digest does not depend on them.
+    /// Whether it only lets a client run.
+    /// Like the ticks of a node, such events are not counted, so the digest does not depend on them.
     pub is_tick: bool,
 }
 

@@ -13,7 +13,8 @@ use crate::base::value::Value;
 use crate::node::service::{Ask, Service};
 
 /// What a handler can access besides its own state: settings, clock, cluster, random numbers and effects.
-/// Results of getters such as [`config`](Context::config) do not borrow the context, so a handler can keep them while it sends.
+/// Results of getters such as [`config`](Context::config) do not borrow the context, so a handler can keep
+/// them while it sends.
 #[derive(Debug)]
 pub struct Context<'a, N: Node> {
     config: &'a N::Config,
@@ -49,7 +50,8 @@ impl<'a, N: Node> Context<'a, N> {
         self.env.me
     }
 
-    /// Returns the time on this node's clock. The clock may be wrong, run at another rate, and jump forward and back.
+    /// Returns the time on this node's clock.
+    /// The clock may be wrong, run at another rate, and jump forward and back.
     pub fn now(&self) -> Time {
         self.env.now
     }
@@ -76,21 +78,25 @@ impl<'a, N: Node> Context<'a, N> {
         members.iter().filter(move |node| *node != me)
     }
 
-    /// Returns this node's neighbours in the scenario's topology (a grid by default). [`peers`](Context::peers) ignores the topology.
+    /// Returns this node's neighbours in the scenario's topology (a grid by default).
+    /// [`peers`](Context::peers) ignores the topology.
     pub fn neighbours(&self) -> Neighbours<'a> {
         let HandlerEnv { me, members, adjacency, .. } = &self.env;
         Neighbours::new(*me, members, adjacency.neighbours_of(*me))
     }
 
-    /// Returns the bytes that a value adds to a message: its JSON text, plus the simulated size from the workload's setting `size`.
+    /// Returns the bytes that a value adds to a message: its JSON text, plus the simulated size from the
+    /// workload's setting `size`.
     pub fn size_of(&self, value: &Value) -> ByteSize {
         ByteSize::from_bytes(value.size() as u64 + self.env.value_sizes.size_of(value).as_bytes())
     }
 
-    /// Returns the random number generator for the current input. Its seed depends on the time and the source of the input.
+    /// Returns the random number generator for the current input.
+    /// Its seed depends on the time and the source of the input.
     ///
-    /// The sequence of numbers stays the same in all future versions. The generator also implements the traits of `rand`: after
-    /// `use rumormill_node::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)` works.
+    /// The sequence of numbers stays the same in all future versions. The generator also implements the
+    /// traits of `rand`: after `use rumormill_node::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)`
+    /// works.
     pub fn rng(&mut self) -> &mut Stream {
         let env = &mut self.env;
         self.stream.get_or_insert_with(|| env.stream())
@@ -99,9 +105,9 @@ impl<'a, N: Node> Context<'a, N> {
     /// Returns whether to take a path that is correct but rarely needed, such as an early snapshot:
     /// `if log.len() > 10_000 || ctx.rare_path("early snapshot") { .. }`.
     ///
-    /// Hunts and property tests switch on some paths in each run, and then often answer yes until the faults end.
-    /// Other simulations do so only if their scenario says it. Outside the simulator, the answer is always no.
-    /// Asking does not change the numbers of [`rng`](Context::rng).
+    /// Hunts and property tests switch on some paths in each run, and then often answer yes until the faults
+    /// end. Other simulations do so only if their scenario says it. Outside the simulator, the answer is
+    /// always no. Asking does not change the numbers of [`rng`](Context::rng).
     #[must_use]
     pub fn rare_path(&mut self, name: &'static str) -> bool {
         let Some(switch) = &self.outbox.rare_paths.0 else { return false };
@@ -114,11 +120,11 @@ impl<'a, N: Node> Context<'a, N> {
 
     /// Appends `k` distinct random peers to `picked`.
     ///
-    /// It never picks this node, `except`, or a peer that is already in `picked`. If only `k` peers or fewer are left, it appends all of
-    /// them and draws no random number.
+    /// It never picks this node, `except`, or a peer that is already in `picked`.
+    /// If only `k` peers or fewer are left, it appends all of them and draws no random number.
     ///
-    /// Otherwise it draws random node ids, about one for each pick, and skips those that it cannot pick. So removing a node from the
-    /// cluster does not change the other picks.
+    /// Otherwise it draws random node ids, about one for each pick, and skips those that it cannot pick.
+    /// So removing a node from the cluster does not change the other picks.
     pub fn pick_peers(&mut self, k: usize, except: Option<NodeId>, picked: &mut Vec<NodeId>) {
         self.sample_peers(k, except, picked, 0);
     }
@@ -141,8 +147,8 @@ impl<'a, N: Node> Context<'a, N> {
         let available = members.present_count() as usize - excluded_count;
         let target_len = list.len() + k.min(available);
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
-            // All candidates or over half of all ids are needed, so random draws would mostly hit picked nodes. Shuffle instead.
-            // The candidates stand at the end of the list, which saves an allocation.
+            // All candidates or over half of all ids are needed, so random draws would mostly hit picked
+            // nodes. Shuffle instead. The candidates stand at the end of the list, which saves an allocation.
             let old_len = list.len();
             list.extend((0..members.id_count()).map(NodeId));
             if k < available {
@@ -180,8 +186,8 @@ impl<'a, N: Node> Context<'a, N> {
         self.outbox.push(Effect::Send(to, message));
     }
 
-    /// Sends a message to `k` random peers, chosen as in [`pick_peers`](Context::pick_peers). Returns the number of receivers, which is
-    /// less than `k` in a small cluster.
+    /// Sends a message to `k` random peers, chosen as in [`pick_peers`](Context::pick_peers).
+    /// Returns the number of receivers, which is less than `k` in a small cluster.
     pub fn send_to_peers(&mut self, k: usize, except: Option<NodeId>, message: N::Message) -> usize {
         let mut receivers = std::mem::take(&mut self.outbox.receivers);
         let start = receivers.len();
@@ -208,8 +214,8 @@ impl<'a, N: Node> Context<'a, N> {
         self.outbox.push_reply(Effect::Reject(call, Rejection { code, text: text.into() }));
     }
 
-    /// Sets a timer to fire after a delay. If the timer is already pending, it fires only at the new time. With [`Span::FOREVER`]
-    /// it never fires.
+    /// Sets a timer to fire after a delay. If the timer is already pending, it fires only at the new time.
+    /// With [`Span::FOREVER`] it never fires.
     pub fn set_timer(&mut self, timer: N::Timer, delay: Span) {
         self.outbox.push(match delay {
             Span::FOREVER => Effect::CancelTimer(timer),
@@ -222,11 +228,13 @@ impl<'a, N: Node> Context<'a, N> {
         self.outbox.push(Effect::CancelTimer(timer));
     }
 
-    /// Sends a request to a service. [`on_answer`](Node::on_answer) gets the answer together with `question`, an id of your choice.
-    /// Services always answer, even during a partition. The answer is lost only if the node crashes before it arrives.
+    /// Sends a request to a service. [`on_answer`](Node::on_answer) gets the answer together with `question`,
+    /// an id of your choice. Services always answer, even during a partition. The answer is lost only if the
+    /// node crashes before it arrives.
     ///
     /// # Panics
-    /// If the service does not support the request. Only `lin-tso` returns timestamps, and `lin-tso` supports no other request.
+    /// If the service does not support the request.
+    /// Only `lin-tso` returns timestamps, and `lin-tso` supports no other request.
     #[track_caller]
     pub fn ask(&mut self, service: Service, question: u64, ask: Ask) {
         assert!(service.answers(&ask), "{service} does not support {ask:?}");
@@ -241,8 +249,9 @@ impl<'a, N: Node> Context<'a, N> {
 
     /// Writes a line to the node's log: `ctx.note(format_args!("leader of term {term}"))`.
     ///
-    /// Notes appear with the node and the time in reports, traces and pages, and on stderr if the node is served. They are no part of the run
-    /// or of its digest. The text is formatted only if the log is read, so formatting must have no side effects.
+    /// Notes appear with the node and the time in reports, traces and pages, and on stderr if the node is
+    /// served. They are no part of the run or of its digest. The text is formatted only if the log is read,
+    /// so formatting must have no side effects.
     #[inline]
     pub fn note(&self, text: impl fmt::Display) {
         if let Some(log) = &self.outbox.notes.0 {

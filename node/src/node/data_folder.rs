@@ -1,7 +1,9 @@
-//! Keeps the durable state of one node in a folder, so that it survives the end of the process and a loss of power.
+//! Keeps the durable state of one node in a folder, so that it survives the end of the process and a loss of
+//! power.
 //!
-//! Each store writes the whole state to a new file, syncs it, renames it over the old one, and syncs the folder. So a crash leaves the old
-//! state or the new one. This module does not know when a node must store; the [`driver`](super::driver) says that.
+//! Each store writes the whole state to a new file, syncs it, renames it over the old one, and syncs the
+//! folder. So a crash leaves the old state or the new one. This module does not know when a node must store;
+//! the [`driver`](super::driver) says that.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
@@ -38,10 +40,12 @@ pub struct DataFolder {
 }
 
 impl DataFolder {
-    /// Opens and locks a folder, which is created if necessary. `protocol` is a name that keeps other kinds of nodes from using the state.
+    /// Opens and locks a folder, which is created if necessary.
+    /// `protocol` is a name that keeps other kinds of nodes from using the state.
     ///
     /// # Errors
-    /// If the folder is in use or cannot be read, or if its file is damaged, has an unknown format, or belongs to another protocol.
+    /// If the folder is in use or cannot be read, or if its file is damaged, has an unknown format, or
+    /// belongs to another protocol.
     pub fn open(path: impl AsRef<Path>, protocol: &str) -> Result<DataFolder, DataError> {
         let path = path.as_ref().to_owned();
         fs::create_dir_all(&path).map_err(DataError::io(&path, "cannot be created as a folder"))?;
@@ -66,12 +70,15 @@ impl DataFolder {
         Ok(DataFolder { path, record, is_loaded: false, is_synced: false, _lock: lock })
     }
 
-    /// Returns the state from which `node` starts: the one that it stored last, or the default in a new folder. Call it once for each start.
+    /// Returns the state from which `node` starts: the one that it stored last, or the default in a new
+    /// folder. Call it once for each start.
     ///
-    /// `nodes` names all members in the order of their ids. Both must be the same at every start, because a state refers to nodes by their ids.
+    /// `nodes` names all members in the order of their ids.
+    /// Both must be the same at every start, because a state refers to nodes by their ids.
     ///
     /// # Errors
-    /// If the state belongs to another node or cluster, or is no `D`; the file then stays as it is. Also if the start cannot be recorded.
+    /// If the state belongs to another node or cluster, or is no `D`; the file then stays as it is.
+    /// Also if the start cannot be recorded.
     pub fn load<D: Data + Default>(&mut self, node: &str, nodes: &[String]) -> Result<D, DataError> {
         let file = self.path.join(STATE_FILE);
         let record = &mut self.record;
@@ -87,7 +94,8 @@ impl DataFolder {
         }
         let state = decode_state(&record.state).map_err(|reason| DataError::OtherType { file, reason })?;
 
-        // The write also makes the state durable, in case the last process was killed between its rename and its sync.
+        // The write also makes the state durable, in case the last process was killed between its rename and
+        // its sync.
         record.starts = record.starts.saturating_add(1);
         self.write()?;
         self.is_loaded = true;
@@ -97,7 +105,8 @@ impl DataFolder {
     /// Replaces the state, and returns when it is on disk. An unchanged state is not written again.
     ///
     /// # Errors
-    /// If JSON cannot hold the state, or if it cannot be written. Stop the node then: the disk may have the old state or the new one.
+    /// If JSON cannot hold the state, or if it cannot be written.
+    /// Stop the node then: the disk may have the old state or the new one.
     ///
     /// # Panics
     /// If the state was not [loaded](DataFolder::load) first.
@@ -114,7 +123,8 @@ impl DataFolder {
         self.write()
     }
 
-    /// Returns the time since the folder was first used, by the system's clock. A node's clock that starts at this value continues after a restart.
+    /// Returns the time since the folder was first used, by the system's clock.
+    /// A node's clock that starts at this value continues after a restart.
     pub fn age(&self) -> Span {
         Span::from_nanos(unix_nanos().saturating_sub(self.record.created_ns))
     }
@@ -160,7 +170,8 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
 }
 
-/// Makes the path to a folder durable. Any part of it may be new, also if a script or an earlier start has created it.
+/// Makes the path to a folder durable.
+/// Any part of it may be new, also if a script or an earlier start has created it.
 fn sync_ancestors(folder: &Path) -> io::Result<()> {
     for ancestor in folder.canonicalize()?.ancestors().skip(1) {
         // A folder that may not be read, or whose file system has no syncs, was not created for this node.

@@ -1,7 +1,7 @@
 //! Runs a node from an event loop of your own, with any transport and any storage.
 //!
-//! A [`Driver`] does no I/O and reads no clock. The loop passes in each input with the current time, and then performs the [`Action`]s in
-//! their order. `examples/udp_cluster.rs` is a complete program.
+//! A [`Driver`] does no I/O and reads no clock. The loop passes in each input with the current time, and then
+//! performs the [`Action`]s in their order. `examples/udp_cluster.rs` is a complete program.
 
 use std::collections::VecDeque;
 
@@ -21,13 +21,16 @@ mod timers;
 
 use timers::{HandlerTime, Timers};
 
-/// What an event loop must do for its node. Later versions add no variants, because a loop could not safely ignore them.
+/// What an event loop must do for its node.
+/// Later versions add no variants, because a loop could not safely ignore them.
 #[derive(Debug)]
 pub enum Action<N: Node> {
-    /// Replace the stored state atomically, and wait until it is on disk before the next action. If that fails, stop the node.
+    /// Replace the stored state atomically, and wait until it is on disk before the next action.
+    /// If that fails, stop the node.
     ///
-    /// A node that does not [sync](crate::node::Context::sync) by itself asks for this after all its inputs, whether or not they have changed
-    /// the state. A [`DataFolder`](crate::node::data_folder::DataFolder) then skips the write.
+    /// A node that does not [sync](crate::node::Context::sync) by itself asks for this after all its inputs,
+    /// whether or not they have changed the state. A [`DataFolder`](crate::node::data_folder::DataFolder)
+    /// then skips the write.
     Store(N::Durable),
     /// Send a message to a peer. The transport may lose, delay or duplicate it.
     Send(NodeId, N::Message),
@@ -39,7 +42,8 @@ pub enum Action<N: Node> {
     Emit(EventOf<N>),
 }
 
-/// The error for a message that the simulator could never deliver, so that a node need not be prepared for it.
+/// The error for a message that the simulator could never deliver, so that a node need not be prepared for
+/// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InvalidMessage {
@@ -60,7 +64,8 @@ pub struct Driver<N: Node> {
     /// The effects of the start, until they are released.
     held_start: Option<Outbox<N>>,
     timers: Timers<N::Timer>,
-    /// The timers of background syncs. Unlike other timers, they cannot be cancelled, and equal ones do not replace each other.
+    /// The timers of background syncs.
+    /// Unlike other timers, they cannot be cancelled, and equal ones do not replace each other.
     sync_timers: VecDeque<(Time, N::Timer)>,
     actions: VecDeque<Action<N>>,
     /// Whether a node that does not sync has run a handler since its last [`Action::Store`].
@@ -144,7 +149,8 @@ impl<N: Node> Driver<N> {
         &self.node
     }
 
-    /// Passes a client's request to the node. `call` is a number of your choice, which comes back in [`Action::Reply`].
+    /// Passes a client's request to the node.
+    /// `call` is a number of your choice, which comes back in [`Action::Reply`].
     pub fn request(&mut self, call: u64, request: RequestOf<N>, now: Time) {
         self.request_from(ClientId(0), call, request, now);
     }
@@ -202,14 +208,16 @@ impl<N: Node> Driver<N> {
             self.handle(Input::Timer(timer), Source::timer(&timer), HandlerTime::on_time(now));
         }
 
-        // Fire at most as many timers as are pending now. Otherwise a node that keeps setting timers without delay would starve the input.
+        // Fire at most as many timers as are pending now.
+        // Otherwise a node that keeps setting timers without delay would starve the input.
         for _ in 0..self.timers.len() {
             let Some((due, timer)) = self.timers.take_due(now) else { return };
             self.handle(Input::Timer(timer), Source::timer(&timer), HandlerTime { due, now });
         }
     }
 
-    /// Removes and returns the next action. Call it until it returns `None`, after the start and after each input or batch of inputs.
+    /// Removes and returns the next action.
+    /// Call it until it returns `None`, after the start and after each input or batch of inputs.
     pub fn next_action(&mut self) -> Option<Action<N>> {
         if std::mem::take(&mut self.needs_store) {
             return Some(Action::Store(self.node.to_durable()));
@@ -249,9 +257,11 @@ impl<N: Node> Driver<N> {
         self.queue_actions(outbox, time);
     }
 
-    /// Queues the effects of a handler in the simulator's order: those up to a blocking sync, then the sync, then those that it held back.
+    /// Queues the effects of a handler in the simulator's order: those up to a blocking sync, then the sync,
+    /// then those that it held back.
     ///
-    /// The timer of a background sync is due at once. That is safe, because the effects of its handler are queued behind the store.
+    /// The timer of a background sync is due at once.
+    /// That is safe, because the effects of its handler are queued behind the store.
     fn queue_actions(&mut self, outbox: Outbox<N>, time: HandlerTime) {
         // A node without durable state need not implement `durable`.
         self.needs_store = !N::DURABILITY.needs_sync() && size_of::<N::Durable>() > 0;

@@ -2,17 +2,20 @@
 
 use super::{Context, Node};
 
-/// When the [durable state](Node::Durable) of a node reaches its disk. `docs/guides/disks.md` describes the model.
+/// When the [durable state](Node::Durable) of a node reaches its disk.
+/// `docs/guides/disks.md` describes the model.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Durability {
     /// As soon as a handler returns.
     #[default]
     AtOnce,
-    /// When a [sync](Context::sync) has finished. A crash keeps the state of the last finished sync, or a later state.
+    /// When a [sync](Context::sync) has finished.
+    /// A crash keeps the state of the last finished sync, or a later state.
     OnSync,
-    /// Like `OnSync`, but each field of a struct, or each key of a map, is a separate file. A crash may keep the new version of one file and the
-    /// old version of another. If a file is a list that has only grown, it may keep only the first new elements. A list deeper in a file is never torn.
+    /// Like `OnSync`, but each field of a struct, or each key of a map, is a separate file. A crash may keep
+    /// the new version of one file and the old version of another. If a file is a list that has only grown,
+    /// it may keep only the first new elements. A list deeper in a file is never torn.
     FilesOnSync,
 }
 
@@ -23,7 +26,8 @@ impl Durability {
     }
 }
 
-/// A sync that a handler has requested. Stored apart from other effects, so that nodes that never sync have no overhead.
+/// A sync that a handler has requested.
+/// Stored apart from other effects, so that nodes that never sync have no overhead.
 #[derive(Debug)]
 pub struct SyncRequest<N: Node> {
     /// Lengths of the outbox's `effects` and `receivers` when the sync was requested.
@@ -42,17 +46,19 @@ impl<N: Node> Context<'_, N> {
         "a node that syncs needs `const DURABILITY: Durability = Durability::OnSync;`"
     );
 
-    /// Writes the durable state to disk and blocks, like `fsync`. Requires [`Node::DURABILITY`].
-    /// Until the state is on disk, the node gets no input, and effects that the handler requests after this call are held back.
+    /// Writes the durable state to disk and blocks, like `fsync`. Requires [`Node::DURABILITY`]. Until the
+    /// state is on disk, the node gets no input, and effects that the handler requests after this call are
+    /// held back.
     pub fn sync(&mut self, state: &N::Durable) {
         let () = Self::CAN_SYNC;
         self.outbox.push_sync(state.clone(), None);
     }
 
-    /// Writes the durable state to disk in the background. The timer fires when the state is on disk. Requires [`Node::DURABILITY`].
+    /// Writes the durable state to disk in the background. The timer fires when the state is on disk.
+    /// Requires [`Node::DURABILITY`].
     ///
-    /// The timer is set only when the sync finishes. So `cancel_timer` during a sync has no effect, and two syncs with equal timers fire
-    /// twice, unless the node is blocked or paused until both have finished.
+    /// The timer is set only when the sync finishes. So `cancel_timer` during a sync has no effect, and two
+    /// syncs with equal timers fire twice, unless the node is blocked or paused until both have finished.
     pub fn start_sync(&mut self, state: &N::Durable, timer: N::Timer) {
         let () = Self::CAN_SYNC;
         self.outbox.push_sync(state.clone(), Some(timer));

@@ -1,4 +1,5 @@
-//! The effects that a node can request from its host. Handlers request them through the methods of [`Context`](super::Context).
+//! The effects that a node can request from its host.
+//! Handlers request them through the methods of [`Context`](super::Context).
 
 use super::{Call, EventOf, Node, Rejection, ResponseOf};
 use crate::base::id::NodeId;

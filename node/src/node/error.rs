@@ -63,10 +63,12 @@ pub struct Rejection {
 impl Rejection {
     /// Creates a rejection from an error response.
     ///
-    /// Maelstrom reserves codes from 1000 up for applications. Such a code becomes [`Crash`](ErrorCode::Crash), since the request may have been
-    /// executed. The original code is kept as a prefix of the text: `error 1001: out of stock`.
+    /// Maelstrom reserves codes from 1000 up for applications. Such a code becomes
+    /// [`Crash`](ErrorCode::Crash), since the request may have been executed. The original code is kept as a
+    /// prefix of the text: `error 1001: out of stock`.
     pub fn from_code(code: u64, text: String) -> Rejection {
-        // A `Crash` whose text already looks like "error 1001: ..." also needs a prefix, or `code_and_text` would return 1001 for it.
+        // A `Crash` whose text already looks like "error 1001: ..." also needs a prefix, or `code_and_text`
+        // would return 1001 for it.
         let needs_prefix = |known: ErrorCode| known == ErrorCode::Crash && parse_custom_code(&text).is_some();
         match ErrorCode::from_number(code) {
             Some(known) if !needs_prefix(known) => Rejection { code: known, text },
@@ -88,7 +90,8 @@ impl Rejection {
     }
 }
 
-/// Splits a text of the form `error 1001: ...` into the code and the rest. Returns `None` for Maelstrom's standard codes other than `Crash`.
+/// Splits a text of the form `error 1001: ...` into the code and the rest.
+/// Returns `None` for Maelstrom's standard codes other than `Crash`.
 fn parse_custom_code(text: &str) -> Option<(u64, &str)> {
     let (code, text) = text.strip_prefix("error ")?.split_once(": ")?;
     let code = code.parse().ok()?;

@@ -27,7 +27,8 @@ crate::identifiers! {
         SyncAll = "sync_all",
         /// It calls sync_file_range, which makes nothing durable.
         SyncRange = "sync_file_range",
-        /// It first looks for a file, or opens it to read, after a power loss has undone a change of that file.
+        /// It first looks for a file, or opens it to read, after a power loss has undone a change of that
+        /// file.
         Read = "read",
         /// It asks for an exclusive lock with flock. It may have to wait, or be refused.
         Lock = "lock",
@@ -39,25 +40,29 @@ crate::identifiers! {
 }
 
 impl FileCall {
-    /// Returns whether the call creates, truncates, renames or removes a file. Most programs do that only in rare steps, such as a compaction.
+    /// Returns whether the call creates, truncates, renames or removes a file.
+    /// Most programs do that only in rare steps, such as a compaction.
     pub fn is_structural(self) -> bool {
         matches!(self, FileCall::Create | FileCall::Truncate | FileCall::Rename | FileCall::Remove)
     }
 }
 
-/// An operation of a program on its simulated disk. It is displayed in words that follow the name of the node: "syncs data/log".
+/// An operation of a program on its simulated disk.
+/// It is displayed in words that follow the name of the node: "syncs data/log".
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct FileOperation {
     /// What the program does.
     pub call: FileCall,
-    /// The path as a user would write it, such as `data/log`, without control characters. It is empty for [`FileCall::SyncAll`].
+    /// The path as a user would write it, such as `data/log`, without control characters.
+    /// It is empty for [`FileCall::SyncAll`].
     pub path: String,
     /// The path that a renaming gives to the file.
     pub new_path: Option<String>,
     /// The number of written bytes, or the size after a truncation or an extension.
     pub bytes: Option<u64>,
-    /// `ENOSPC` if the disk is full, or `EIO` if a sync fails. Such a sync has a second event, at its end. Other failed calls have none.
+    /// `ENOSPC` if the disk is full, or `EIO` if a sync fails. Such a sync has a second event, at its end.
+    /// Other failed calls have none.
     pub error: Option<String>,
 }
 
@@ -67,7 +72,8 @@ impl FileOperation {
         FileOperation { call, path, new_path: None, bytes: None, error: None }
     }
 
-    /// Returns what the repetitions of this operation have in common: the call, its error, and the paths with `*` for numbers and random parts.
+    /// Returns what the repetitions of this operation have in common: the call, its error, and the paths with
+    /// `*` for numbers and random parts.
     pub fn to_kind(&self) -> FileOperation {
         FileOperation {
             new_path: self.new_path.as_deref().map(mask_path),
@@ -108,7 +114,8 @@ impl fmt::Display for FileOperation {
     }
 }
 
-/// Replaces numbers and random parts by `*`. Those that follow each other, as in a date or a UUID, become one.
+/// Replaces numbers and random parts by `*`. Those that follow each other, as in a date or a UUID, become
+/// one.
 fn mask_path(path: &str) -> String {
     let mut masked = String::new();
     let mut rest = path;

@@ -1,6 +1,7 @@
 //! The interface for hosts that run a [`Node`]: starting nodes, dispatching inputs, and collecting effects.
 //!
-//! Every host uses these functions, so a node behaves the same under every host. This module knows no particular host.
+//! Every host uses these functions, so a node behaves the same under every host.
+//! This module knows no particular host.
 
 use std::hash::Hash;
 
@@ -40,7 +41,8 @@ impl Source {
         Source::Timer(hash_of(timer))
     }
 
-    /// Encodes the source as a `u64` for seeding: the variant in the high bits, and its id or hash in the low bits.
+    /// Encodes the source as a `u64` for seeding: the variant in the high bits, and its id or hash in the low
+    /// bits.
     #[inline]
     pub const fn to_seed_word(self) -> u64 {
         match self {
@@ -54,7 +56,8 @@ impl Source {
     }
 }
 
-/// The parts of the seed for a handler's random numbers. Most handlers need none, so the generator is created on first use.
+/// The parts of the seed for a handler's random numbers.
+/// Most handlers need none, so the generator is created on first use.
 #[derive(Debug)]
 pub struct RngScope<'a> {
     /// The keys of this run's random decisions in the domain "node".
@@ -67,12 +70,14 @@ pub struct RngScope<'a> {
     pub earlier: EarlierInputs<'a>,
 }
 
-/// Number of earlier inputs from the same source at the same instant. It gives each of these inputs different random numbers.
+/// Number of earlier inputs from the same source at the same instant.
+/// It gives each of these inputs different random numbers.
 #[derive(Debug)]
 pub enum EarlierInputs<'a> {
     /// The count is known.
     Known(u64),
-    /// The count is computed on demand, as few handlers need it, from a log of inputs that ends with the current one.
+    /// The count is computed on demand, as few handlers need it, from a log of inputs that ends with the
+    /// current one.
     Lazy(&'a mut OccurrenceCounter),
 }
 
@@ -131,7 +136,8 @@ impl HandlerEnv<'_> {
 pub struct Outbox<N: Node> {
     /// The requested effects, with the replies to clients first.
     pub effects: Vec<QueuedEffect<N>>,
-    /// The receivers of all [`QueuedEffect::SendToMany`] messages, in the order of these messages in `effects`.
+    /// The receivers of all [`QueuedEffect::SendToMany`] messages, in the order of these messages in
+    /// `effects`.
     pub receivers: Vec<NodeId>,
     /// Where the next reply is inserted into `effects`.
     next_reply: usize,
@@ -224,7 +230,8 @@ impl<N: Node> Outbox<N> {
         }
     }
 
-    /// Removes and returns the effects and syncs that follow the first blocking sync. Returns `None` if no sync blocks.
+    /// Removes and returns the effects and syncs that follow the first blocking sync.
+    /// Returns `None` if no sync blocks.
     #[doc(hidden)]
     pub fn split_off_blocked(&mut self) -> Option<Box<Outbox<N>>> {
         self.move_blocked_to(&mut None)
@@ -256,7 +263,8 @@ impl<N: Node> Outbox<N> {
         self.receivers.clear();
     }
 
-    /// Returns all effects, with one [`Effect::Send`] for each receiver. A background sync becomes a timer that fires at once.
+    /// Returns all effects, with one [`Effect::Send`] for each receiver.
+    /// A background sync becomes a timer that fires at once.
     pub fn effects(self) -> Vec<EffectOf<N>> {
         let (mut receivers, mut effects) = (&self.receivers[..], Vec::new());
         for effect in self.effects {

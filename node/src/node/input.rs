@@ -4,8 +4,9 @@ use super::{Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
 use crate::node::service::Answer;
 
-/// An input of a node with requests `R`, messages `M` and timers `T`. [`InputOf`] fills in these types for a node.
-/// The node type itself is not a parameter, because the derives would then require it to implement their traits.
+/// An input of a node with requests `R`, messages `M` and timers `T`. [`InputOf`] fills in these types for a
+/// node. The node type itself is not a parameter, because the derives would then require it to implement
+/// their traits.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Input<R, M, T> {
     /// A client's request.
@@ -16,7 +17,8 @@ pub enum Input<R, M, T> {
     Timer(T),
     /// A change of the node's neighbours.
     Topology,
-    /// A service's answer, with the id that the node gave its request. Boxed to keep the enum small; few nodes use services.
+    /// A service's answer, with the id that the node gave its request.
+    /// Boxed to keep the enum small; few nodes use services.
     Answer(u64, Box<Result<Answer, Rejection>>),
 }
 
@@ -25,7 +27,8 @@ pub type InputOf<N> = Input<RequestOf<N>, <N as Node>::Message, <N as Node>::Tim
 
 /// An opaque token for answering a client's request.
 ///
-/// A call cannot be copied, so each request is answered at most once. If the call is dropped, the client's request times out.
+/// A call cannot be copied, so each request is answered at most once.
+/// If the call is dropped, the client's request times out.
 #[derive(Debug, PartialEq, Eq, Hash)]
 #[must_use = "a call that is dropped is never answered"]
 pub struct Call(u64);

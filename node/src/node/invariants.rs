@@ -1,4 +1,5 @@
-//! Invariants: conditions on the states of all nodes, which hosts check while a cluster runs. This module knows no host.
+//! Invariants: conditions on the states of all nodes, which hosts check while a cluster runs.
+//! This module knows no host.
 
 use std::any::Any;
 use std::fmt;
@@ -104,7 +105,8 @@ impl<'a, N: Node> View<'a, N> {
 #[derive(Debug)]
 pub struct Invariants<N>(Vec<Invariant<N>>);
 
-/// What a condition returns: a `bool`, or a `Result<(), impl Display>` whose error says why the condition does not hold.
+/// What a condition returns: a `bool`, or a `Result<(), impl Display>` whose error says why the condition
+/// does not hold.
 pub trait Holds: sealed::IntoResult {}
 
 impl Holds for bool {}
@@ -173,7 +175,8 @@ impl Violation {
     }
 }
 
-/// A condition on the state of a cluster. An error says why the condition does not hold, and is empty if no reason is given.
+/// A condition on the state of a cluster.
+/// An error says why the condition does not hold, and is empty if no reason is given.
 type Condition<N> = dyn FnMut(View<'_, N>) -> Result<(), String>;
 
 struct Invariant<N> {
@@ -208,11 +211,12 @@ impl<N> Invariants<N> {
         Invariants(Vec::new())
     }
 
-    /// Adds a condition that must hold after every event. If the condition does not hold, the run fails at that instant, and `name` is the
-    /// reason.
+    /// Adds a condition that must hold after every event.
+    /// If the condition does not hold, the run fails at that instant, and `name` is the reason.
     ///
     /// The closure returns a `bool`, or a `Result` whose error [says why](Holds).
-    /// The closure may keep state, for example to compare a node with the node's earlier state. Each run gets new closures.
+    /// The closure may keep state, for example to compare a node with the node's earlier state.
+    /// Each run gets new closures.
     #[must_use]
     pub fn always<H: Holds>(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> H + 'static) -> Self {
         self.add(InvariantKind::Always, name, holds)
@@ -228,8 +232,9 @@ impl<N> Invariants<N> {
         self.add(InvariantKind::Eventually, name, holds)
     }
 
-    /// Adds a condition that should hold at some time in some runs. A run never fails because of it. Reports over many seeds say in how
-    /// many runs the condition held. If it held in none, they warn that the tests never reach the state that it describes.
+    /// Adds a condition that should hold at some time in some runs. A run never fails because of it. Reports
+    /// over many seeds say in how many runs the condition held. If it held in none, they warn that the tests
+    /// never reach the state that it describes.
     #[must_use]
     pub fn sometimes<H: Holds>(
         self,
@@ -294,7 +299,8 @@ impl<N> Invariants<N> {
         violation
     }
 
-    /// Checks the cluster at the end of a run. Returns the first [`eventually`](Invariants::eventually) condition that does not hold.
+    /// Checks the cluster at the end of a run.
+    /// Returns the first [`eventually`](Invariants::eventually) condition that does not hold.
     #[doc(hidden)]
     pub fn check_end(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
         for invariant in &mut self.0 {

@@ -1,4 +1,5 @@
-//! The kernel of a node that is a real program with sockets. Unlike a crash, a `kill` leaves the kernel running.
+//! The kernel of a node that is a real program with sockets.
+//! Unlike a crash, a `kill` leaves the kernel running.
 //!
 //! Other nodes have no kernel, and users have no path to these types.
 

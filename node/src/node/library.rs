@@ -1,6 +1,8 @@
-//! Building blocks for wrapping a gossip library as a node: random numbers, timer ids, byte messages and reliable connections.
+//! Building blocks for wrapping a gossip library as a node: random numbers, timer ids, byte messages and
+//! reliable connections.
 //!
-//! A wrapper passes each input to the library, and turns the library's answers into effects. `docs/guides/libraries.md` shows a complete one.
+//! A wrapper passes each input to the library, and turns the library's answers into effects.
+//! `docs/guides/libraries.md` shows a complete one.
 
 mod connections;
 mod handler_rng;

@@ -1,6 +1,7 @@
 //! The log lines of nodes, from the moment at which they are written until the host takes them.
 //!
-//! Lines are not effects. They pass the outbox by, so a host that does not want them pays nothing, and they survive a panic of the handler.
+//! Lines are not effects. They pass the outbox by, so a host that does not want them pays nothing, and they
+//! survive a panic of the handler.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -125,7 +126,8 @@ impl fmt::Debug for LogQueue {
 #[derive(Clone)]
 pub struct NoteSink(pub Option<LogQueue>);
 
-/// Prints the same in both cases, because a node can print its context, and must not learn whether its notes are read.
+/// Prints the same in both cases, because a node can print its context, and must not learn whether its notes
+/// are read.
 impl fmt::Debug for NoteSink {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NoteSink").finish_non_exhaustive()

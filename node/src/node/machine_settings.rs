@@ -10,9 +10,11 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum DiskModel {
-    /// As on ext4: changes of folders reach the disk in order, and blocks are allocated late. Pages are not torn.
+    /// As on ext4: changes of folders reach the disk in order, and blocks are allocated late.
+    /// Pages are not torn.
     Ordered,
-    /// All that POSIX permits: only a sync of its folder protects a name. Writes are torn at sectors, and appends may leave zeros.
+    /// All that POSIX permits: only a sync of its folder protects a name.
+    /// Writes are torn at sectors, and appends may leave zeros.
     Strict,
 }
 

@@ -1,9 +1,9 @@
 //! The interface between a protocol and its host: nodes, their inputs and their effects. Start reading here.
 //!
-//! A node is a state machine without I/O. Each handler gets one [`Input`] and a [`Context`]. Through the context it requests [`Effect`]s,
-//! and the host applies them after the handler has returned. So the same node runs in the simulator, on stdin and
-//! stdout ([`stdio`]), in an event loop of your own ([`driver`]), and step by step in a test ([`solo`]).
-//! This module knows none of these hosts.
+//! A node is a state machine without I/O. Each handler gets one [`Input`] and a [`Context`]. Through the
+//! context it requests [`Effect`]s, and the host applies them after the handler has returned. So the same
+//! node runs in the simulator, on stdin and stdout ([`stdio`]), in an event loop of your own ([`driver`]),
+//! and step by step in a test ([`solo`]). This module knows none of these hosts.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -93,27 +93,32 @@ pub trait Interface: 'static {
 /// The host applies effects in the order of the calls, except that replies to clients go first.
 ///
 /// # Rules for nodes
-/// - *Total*: a handler accepts any input in any state. Broken invariants are assertions, and a failed assertion fails the run.
-/// - *Closed*: a handler uses only its state, its input and its context: no clock, no threads, no global state.
+/// - *Total*: a handler accepts any input in any state.
+///   Broken invariants are assertions, and a failed assertion fails the run.
+/// - *Closed*: a handler uses only its state, its input and its context: no clock, no threads, no global
+///   state.
 /// - *Ordered*: no container with a random iteration order.
-/// - *Atomic*: effects are applied after the handler has returned. By then, the handler's changes to the node's durable state are on disk,
-///   unless the node says when it [syncs](Context::sync).
-/// - *Crash-only*: a crash drops the node, and [`Node::start`] creates a new incarnation. Messages in flight survive, but timers are lost.
-///   Open calls are never answered, so their clients time out. Services may still execute open requests, but the node gets no answer.
-/// - *Amnesia*: a node that starts with an empty [`Node::Durable`] may have run before and lost its disk. So the ids, slots and versions
-///   that it assigns must contain a nonce drawn in `start`.
+/// - *Atomic*: effects are applied after the handler has returned. By then, the handler's changes to the
+///   node's durable state are on disk, unless the node says when it [syncs](Context::sync).
+/// - *Crash-only*: a crash drops the node, and [`Node::start`] creates a new incarnation. Messages in flight
+///   survive, but timers are lost. Open calls are never answered, so their clients time out. Services may
+///   still execute open requests, but the node gets no answer.
+/// - *Amnesia*: a node that starts with an empty [`Node::Durable`] may have run before and lost its disk.
+///   So the ids, slots and versions that it assigns must contain a nonce drawn in `start`.
 ///
-/// A node never sends messages to itself. If a node sets a timer that is already pending, the timer fires only at the new time.
+/// A node never sends messages to itself.
+/// If a node sets a timer that is already pending, the timer fires only at the new time.
 pub trait Node: Sized + 'static {
     /// Description of the protocol in one sentence, for `rumormill list`.
     const ABOUT: &'static str = "";
 
-    /// The workload, such as [`Broadcast`](crate::workload::broadcast::Broadcast). It defines requests, responses and events.
+    /// The workload, such as [`Broadcast`](crate::workload::broadcast::Broadcast).
+    /// It defines requests, responses and events.
     type Workload: Interface;
     /// Settings of the protocol, as in the scenario file; `()` if there are none.
     ///
-    /// To register the protocol, the type must also be `JsonSchema`. With `#[serde(default, deny_unknown_fields)]`, settings have defaults,
-    /// and misspelt keys are errors.
+    /// To register the protocol, the type must also be `JsonSchema`.
+    /// With `#[serde(default, deny_unknown_fields)]`, settings have defaults, and misspelt keys are errors.
     type Config: Data;
     /// A message between nodes.
     type Message: Data;
@@ -121,7 +126,8 @@ pub trait Node: Sized + 'static {
     type Timer: Copy + Eq + Hash + Debug;
     /// State that survives a crash; `()` if there is none.
     ///
-    /// A real host stores it as JSON, so the keys of its maps must be strings or numbers. The simulator does not check that.
+    /// A real host stores it as JSON, so the keys of its maps must be strings or numbers.
+    /// The simulator does not check that.
     type Durable: Data + Default;
 
     /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.
@@ -150,7 +156,8 @@ pub trait Node: Sized + 'static {
     /// Handles a change of the node's neighbours.
     fn on_topology(&mut self, _ctx: &mut Context<'_, Self>) {}
 
-    /// Handles a service's answer. `question` is the id that the node passed to [`Context::ask`] since its last start.
+    /// Handles a service's answer.
+    /// `question` is the id that the node passed to [`Context::ask`] since its last start.
     fn on_answer(
         &mut self,
         _question: u64,
@@ -159,30 +166,36 @@ pub trait Node: Sized + 'static {
     ) {
     }
 
-    /// Returns the state that the node has written to disk. Implement either this method or [`to_durable`](Node::to_durable).
+    /// Returns the state that the node has written to disk.
+    /// Implement either this method or [`to_durable`](Node::to_durable).
     fn durable(&self) -> &Self::Durable {
         panic!("{} must implement `durable` or `to_durable`", std::any::type_name::<Self>())
     }
 
-    /// Returns a copy of the state that the node has written to disk. Implement this if a library owns the state, for example in a `RefCell`.
+    /// Returns a copy of the state that the node has written to disk.
+    /// Implement this if a library owns the state, for example in a `RefCell`.
     fn to_durable(&self) -> Self::Durable {
         self.durable().clone()
     }
 
-    /// Returns the state that `replay` and `view` show, such as `&self.log` or `json!({ "term": self.term })`. By default there is none.
+    /// Returns the state that `replay` and `view` show, such as `&self.log` or
+    /// `json!({ "term": self.term })`. By default there is none.
     ///
-    /// Only commands that show the state call this method, after each handler. The result is no part of the run or of its digest, so the
-    /// method must have no side effects.
+    /// Only commands that show the state call this method, after each handler.
+    /// The result is no part of the run or of its digest, so the method must have no side effects.
     fn inspect_state(&self) -> impl Serialize {}
 
-    /// Returns a copy that shares no state with this node, usually `Some(self.clone())`. By default, nodes cannot be copied.
+    /// Returns a copy that shares no state with this node, usually `Some(self.clone())`. By default, nodes
+    /// cannot be copied.
     ///
-    /// With copies, `rumormill why` resumes from a saved cluster instead of rerunning from the start. That is faster, with equal results.
+    /// With copies, `rumormill why` resumes from a saved cluster instead of rerunning from the start.
+    /// That is faster, with equal results.
     fn snapshot(&self) -> Option<Self> {
         None
     }
 
-    /// Returns the invariants of the protocol. Every command and test that runs a simulated cluster checks them.
+    /// Returns the invariants of the protocol.
+    /// Every command and test that runs a simulated cluster checks them.
     ///
     /// ```
     /// # use rumormill_node::node::Invariants;
@@ -201,17 +214,18 @@ pub trait Node: Sized + 'static {
         Invariants::new()
     }
 
-    /// Reports the settings that the node cannot use as written, and those that are periods. Only built-in protocols can implement this:
-    /// no public path leads to the type of the review.
+    /// Reports the settings that the node cannot use as written, and those that are periods.
+    /// Only built-in protocols can implement this: no public path leads to the type of the review.
     #[doc(hidden)]
     fn review_settings(_config: &Self::Config, _review: &mut SettingsReview) {}
 
-    /// Whether the node stands for an external program. The simulator's code for kernels, stalls and the hosts
-    /// of clients is compiled only for such nodes.
+    /// Whether the node stands for an external program.
+    /// The simulator's code for kernels, stalls and the hosts of clients is compiled only for such nodes.
     #[doc(hidden)]
     const IS_EXTERNAL: bool = false;
 
-    /// Returns whether a timer only wakes the node to check its own deadlines. Such timers are left out of traces and digests.
+    /// Returns whether a timer only wakes the node to check its own deadlines.
+    /// Such timers are left out of traces and digests.
     #[doc(hidden)]
     fn is_tick(_: &Self::Timer) -> bool {
         false
@@ -235,7 +249,8 @@ pub trait Node: Sized + 'static {
         None
     }
 
-    /// Returns what takes the requests of clients in place of the node. Only external servers have such hosts.
+    /// Returns what takes the requests of clients in place of the node.
+    /// Only external servers have such hosts.
     #[doc(hidden)]
     fn client_hosts(_config: &Self::Config) -> Option<&dyn client_hosts::ClientHosts<Self>> {
         None

@@ -2,7 +2,8 @@
 //! virtual time. It needs the feature of the same name.
 //!
 //! Call `capture_log` or `capture_tracing` before the first line, for example in your node's `start`. Lines
-//! from outside a handler are dropped. A program with a logger of its own calls [`write()`] from that instead.
+//! from outside a handler are dropped. A program with a logger of its own calls [`write()`] from that
+//! instead.
 
 use std::cell::RefCell;
 use std::fmt;

@@ -1,4 +1,5 @@
-//! The disks of nodes that are real programs. They hold files instead of a durable state, so the simulator only tells them what happens.
+//! The disks of nodes that are real programs.
+//! They hold files instead of a durable state, so the simulator only tells them what happens.
 //!
 //! Users have no path to these types.
 
@@ -35,9 +36,11 @@ pub trait ProgramDisks {
     /// Ends the oldest sync that a node has [started](super::Context::start_sync).
     fn end_sync(&self, node: NodeId, outcome: SyncOutcome);
 
-    /// Returns the highest number for [`DataLoss::AllButState`] that is worth a run, or 0 if all writes of the node are synced.
+    /// Returns the highest number for [`DataLoss::AllButState`] that is worth a run, or 0 if all writes of
+    /// the node are synced.
     fn last_crash_state(&self, node: NodeId) -> u32;
 
-    /// Applies a fault to the disk of a node that is down. Returns the unsynced writes that are lost, in words that follow "n1 loses".
+    /// Applies a fault to the disk of a node that is down.
+    /// Returns the unsynced writes that are lost, in words that follow "n1 loses".
     fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String>;
 }

@@ -1,4 +1,5 @@
-//! Decides whether a handler takes a [rare path](super::Context::rare_path), and counts how often each is taken.
+//! Decides whether a handler takes a [rare path](super::Context::rare_path), and counts how often each is
+//! taken.
 //!
 //! Only the simulator has such a switch. It knows no scenario, and its draws change no other random number.
 

@@ -1,4 +1,5 @@
-//! The requests to Maelstrom's services, and their answers: three key-value stores and a source of timestamps.
+//! The requests to Maelstrom's services, and their answers: three key-value stores and a source of
+//! timestamps.
 //!
 //! This module does not implement the services. The simulator and Maelstrom do.
 
@@ -19,7 +20,8 @@ pub use reply::Reply;
 pub enum Service {
     /// A linearizable store: a read returns the latest write.
     LinKv,
-    /// A sequentially consistent store: a caller may read old states, but never a state older than one that it has already read.
+    /// A sequentially consistent store: a caller may read old states, but never a state older than one that
+    /// it has already read.
     SeqKv,
     /// An eventually consistent store: replicas merge from time to time, and the last write wins.
     LwwKv,
@@ -48,7 +50,8 @@ impl Service {
 
     crate::former_name!(named => from_name(name: &str) -> Option<Service>);
 
-    /// Returns whether the service supports a request. To an unsupported request, the service sends no response, not even an error.
+    /// Returns whether the service supports a request.
+    /// To an unsupported request, the service sends no response, not even an error.
     pub const fn answers(self, request: &Ask) -> bool {
         matches!(self, Service::LinTso) == matches!(request, Ask::Timestamp)
     }
@@ -79,7 +82,8 @@ pub enum Ask {
         #[serde(default = "null")]
         value: Value,
     },
-    /// Replaces the value `from` by `to` (compare and set). If the key's current value is not `from`, the response is an error.
+    /// Replaces the value `from` by `to` (compare and set).
+    /// If the key's current value is not `from`, the response is an error.
     Cas {
         /// The key, which may be any JSON value.
         #[serde(default = "null")]
@@ -90,11 +94,13 @@ pub enum Ask {
         /// The new value.
         #[serde(default = "null")]
         to: Value,
-        /// Whether to create a missing key, whatever `from` is. The store `lww-kv` ignores this field and never creates keys.
+        /// Whether to create a missing key, whatever `from` is.
+        /// The store `lww-kv` ignores this field and never creates keys.
         #[serde(rename = "create_if_not_exists", default, deserialize_with = "deserialize_truthy")]
         create: bool,
     },
-    /// Returns the next timestamp. Only `lin-tso` supports this request, and `lin-tso` supports no other request.
+    /// Returns the next timestamp.
+    /// Only `lin-tso` supports this request, and `lin-tso` supports no other request.
     #[serde(rename = "ts")]
     Timestamp,
 }

@@ -1,6 +1,8 @@
-//! What a protocol says about its settings before a run: which of them it cannot use as written, and which are periods of endless timers.
+//! What a protocol says about its settings before a run: which of them it cannot use as written, and which
+//! are periods of endless timers.
 //!
-//! This module knows no scenario. Scenarios turn the answer into warnings, or refuse a period that no run could finish with.
+//! This module knows no scenario.
+//! Scenarios turn the answer into warnings, or refuse a period that no run could finish with.
 
 use std::fmt::Display;
 
@@ -41,8 +43,8 @@ impl SettingsReview {
         self.warnings.push(format!("{key} has no effect: {reason}"));
     }
 
-    /// Records a change if a setting asks for more nodes than there are, not counting `excluded` of them, such as the node itself.
-    /// The default is exempt: it is meant for clusters of every size.
+    /// Records a change if a setting asks for more nodes than there are, not counting `excluded` of them,
+    /// such as the node itself. The default is exempt: it is meant for clusters of every size.
     pub fn check_node_count(&mut self, key: &str, count: u32, default: u32, excluded: u32) {
         let Some(available) = self.nodes.map(|nodes| nodes.saturating_sub(excluded)) else { return };
         if count > available && count != default {

@@ -1,8 +1,8 @@
-//! A host for a single node, for tests and examples: the test passes in each input and gets the effects back. There is no network and no
-//! other node.
+//! A host for a single node, for tests and examples: the test passes in each input and gets the effects back.
+//! There is no network and no other node.
 //!
-//! Time advances only with [`elapse`](Solo::elapse). Timers behave as under any other host. Syncs take no time, and a crash loses all unsynced
-//! writes.
+//! Time advances only with [`elapse`](Solo::elapse). Timers behave as under any other host.
+//! Syncs take no time, and a crash loses all unsynced writes.
 
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
@@ -45,7 +45,8 @@ struct SoloHost {
 }
 
 impl SoloHost {
-    /// Returns the environment of a handler call. `earlier` counts the previous inputs from the same source at the same instant.
+    /// Returns the environment of a handler call.
+    /// `earlier` counts the previous inputs from the same source at the same instant.
     fn env(&self, source: Source, earlier: u64) -> HandlerEnv<'_> {
         let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
         let earlier = EarlierInputs::Known(earlier);
@@ -138,7 +139,8 @@ impl<N: Node> Solo<N> {
         self.dispatch_input(Input::Answer(request_id, Box::new(answer)), Source::Service(service))
     }
 
-    /// Advances the time and fires the timers that are due, the earliest first. Returns each timer with the effects of its handler.
+    /// Advances the time and fires the timers that are due, the earliest first.
+    /// Returns each timer with the effects of its handler.
     pub fn elapse(&mut self, span: Span) -> Vec<(N::Timer, Vec<EffectOf<N>>)> {
         let until = self.host.now + span;
         let mut fired = Vec::new();
@@ -151,13 +153,15 @@ impl<N: Node> Solo<N> {
         fired
     }
 
-    /// Crashes and restarts the node, which keeps its durable state. Returns the effects that the node requests when it starts.
+    /// Crashes and restarts the node, which keeps its durable state.
+    /// Returns the effects that the node requests when it starts.
     pub fn crash_and_restart(&mut self) -> &[EffectOf<N>] {
         let disk = if N::DURABILITY.needs_sync() { self.synced.clone() } else { self.node.to_durable() };
         self.restart(disk)
     }
 
-    /// Crashes and restarts the node with an empty disk. Returns the effects that the node requests when it starts.
+    /// Crashes and restarts the node with an empty disk.
+    /// Returns the effects that the node requests when it starts.
     pub fn wipe_and_restart(&mut self) -> &[EffectOf<N>] {
         self.synced = N::Durable::default();
         self.restart(N::Durable::default())

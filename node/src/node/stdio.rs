@@ -1,10 +1,11 @@
-//! A host that serves a node on stdin and stdout, as Maelstrom expects it. This module knows neither the simulator nor any protocol.
+//! A host that serves a node on stdin and stdout, as Maelstrom expects it.
+//! This module knows neither the simulator nor any protocol.
 //!
-//! [`Stdio`] does no I/O: the caller passes in lines and gets lines back. Its node is type-erased and exchanges JSON bodies. [`serve`]
-//! drives a `Stdio` with a real clock and a thread that reads stdin.
+//! [`Stdio`] does no I/O: the caller passes in lines and gets lines back. Its node is type-erased and
+//! exchanges JSON bodies. [`serve`] drives a `Stdio` with a real clock and a thread that reads stdin.
 //!
-//! Only [`serve_with_data`] keeps the node's durable state on disk. Only messages go to stdout. Lines that cannot be parsed or answered
-//! are logged to stderr, counted and skipped.
+//! Only [`serve_with_data`] keeps the node's durable state on disk. Only messages go to stdout.
+//! Lines that cannot be parsed or answered are logged to stderr, counted and skipped.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -36,7 +37,8 @@ use output::{Caller, HostResponse, Writer};
 #[doc(hidden)]
 pub use self::ExtraRequestHandler as Aside;
 
-/// Maximum number of lines from peers that are queued before `init`. If the queue is full, its oldest line is dropped.
+/// Maximum number of lines from peers that are queued before `init`.
+/// If the queue is full, its oldest line is dropped.
 pub const MAX_QUEUED_LINES: usize = 1_000;
 
 #[doc(hidden)]
@@ -46,9 +48,11 @@ pub const MAX_QUEUED_BYTES: usize = 1 << 20;
 
 #[doc(hidden)]
 pub use MAX_QUEUED_BYTES as MOST_WAITING_BYTES;
-/// Maximum number of unanswered calls. Above this limit, the oldest call is forgotten, and its client gets no response.
+/// Maximum number of unanswered calls.
+/// Above this limit, the oldest call is forgotten, and its client gets no response.
 const MAX_OPEN_CALLS: usize = 100_000;
-/// Maximum number of open requests to services. Above this limit, the oldest request is forgotten, and the node gets no answer to it.
+/// Maximum number of open requests to services.
+/// Above this limit, the oldest request is forgotten, and the node gets no answer to it.
 const MAX_SERVICE_REQUESTS: usize = 100_000;
 
 /// Requests that Maelstrom sends for every workload: `init` and `topology`.
@@ -87,7 +91,8 @@ struct RunningHost {
     /// Callers that wait for a response, by the number of the call.
     calls: BTreeMap<u64, Caller>,
     next_call: u64,
-    /// Open requests to services, by `msg_id`, each with its service and the id that the node gave the request.
+    /// Open requests to services, by `msg_id`, each with its service and the id that the node gave the
+    /// request.
     open_requests: BTreeMap<u64, (Service, u64)>,
 }
 
@@ -130,7 +135,8 @@ impl Stdio {
 
     crate::former_name!(skipped => skipped_lines(self: &Self) -> u64);
 
-    /// Returns the error if the node has sent a message that cannot be serialized as JSON. The node is unusable from then on.
+    /// Returns the error if the node has sent a message that cannot be serialized as JSON.
+    /// The node is unusable from then on.
     pub fn serialization_error(&self) -> Option<&NotSerializable> {
         self.wire_error.as_ref()
     }
@@ -241,7 +247,8 @@ impl Stdio {
         }
     }
 
-    /// Dispatches a message after `init`. Tries it as a service's response, then as a peer's message, then as a request.
+    /// Dispatches a message after `init`.
+    /// Tries it as a service's response, then as a peer's message, then as a request.
     fn handle_message(&mut self, tag: &str, line: &Line<'_>, caller: Caller, now: Time) {
         let Stdio { node, extra_requests, writer, state: InitState::Running(running), .. } = self else {
             return;
@@ -361,7 +368,8 @@ impl Stdio {
 }
 
 impl RunningHost {
-    /// If the line is a service's response to an open request, returns the service and the id that the node gave the request.
+    /// If the line is a service's response to an open request, returns the service and the id that the node
+    /// gave the request.
     fn answered_request(&self, line: &Line<'_>) -> Option<(Service, u64)> {
         let &(service, request_id) = self.open_requests.get(&line.in_reply_to?)?;
         (line.src == service.name()).then_some((service, request_id))
@@ -386,8 +394,8 @@ impl RunningHost {
     }
 }
 
-/// Parses `init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so that n10 follows n9.
-/// If the names are those that the roles give, they are in the order of the roles.
+/// Parses `init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so
+/// that n10 follows n9. If the names are those that the roles give, they are in the order of the roles.
 fn parse_init(body: &str, roles: Option<RoleLayout>) -> Result<(NodeId, Vec<String>), String> {
     let request = decode("init", body).map_err(|error| error.to_string())?;
     let HostRequest::Init { node_id, node_ids: mut names } = request else {

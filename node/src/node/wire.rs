@@ -1,11 +1,12 @@
-//! The wire format of the Maelstrom protocol (doc/protocol.md): each line is a JSON object, and its body is a flat object with a `type`.
+//! The wire format of the Maelstrom protocol (doc/protocol.md): each line is a JSON object, and its body is a
+//! flat object with a `type`.
 //!
-//! Protocols define their messages as enums with plain serde derives. The parser splits off the `type` and passes the other fields directly
-//! to the derived code of that variant. serde's internally tagged enums would buffer the fields, and so lose big integers, the order of
-//! keys, and error positions.
+//! Protocols define their messages as enums with plain serde derives. The parser splits off the `type` and
+//! passes the other fields directly to the derived code of that variant. serde's internally tagged enums
+//! would buffer the fields, and so lose big integers, the order of keys, and error positions.
 //!
-//! The writer puts `type` first, then the payload, `in_reply_to` and `msg_id`, and separates tokens with ", " and ": ". This module knows
-//! nothing about nodes.
+//! The writer puts `type` first, then the payload, `in_reply_to` and `msg_id`, and separates tokens with ", "
+//! and ": ". This module knows nothing about nodes.
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -99,7 +100,8 @@ impl<'a> Line<'a> {
     }
 }
 
-/// Returns the text if it starts like a JSON object. serde's derived code alone would also accept an array of the field values.
+/// Returns the text if it starts like a JSON object. serde's derived code alone would also accept an array of
+/// the field values.
 fn require_object(text: &str) -> Result<&str, serde_json::Error> {
     if text.trim_start().starts_with('{') { Ok(text) } else { Err(de::Error::custom("not an object")) }
 }
@@ -121,7 +123,8 @@ pub trait Payload: fmt::Debug {
         self.body().len()
     }
 
-    /// Returns the `type` of a message without serializing it, or `None` if only its [`body`](Payload::body) shows the type.
+    /// Returns the `type` of a message without serializing it, or `None` if only its [`body`](Payload::body)
+    /// shows the type.
     fn type_name(&self) -> Option<&'static str> {
         None
     }
@@ -134,7 +137,8 @@ pub trait Payload: fmt::Debug {
     /// Returns whether the payload contains a value.
     fn mentions(&self, value: &Value) -> bool;
 
-    /// Returns whether [`mentions`](Payload::mentions) may miss a value, because it cannot look into some parts of the payload.
+    /// Returns whether [`mentions`](Payload::mentions) may miss a value, because it cannot look into some
+    /// parts of the payload.
     fn may_hide_values(&self) -> bool {
         false
     }
@@ -145,7 +149,8 @@ pub trait Payload: fmt::Debug {
     /// Feeds the payload to `hasher`. A special hasher uses this to visit each [`Value`] in the payload.
     fn hash_into(&self, _hasher: &mut dyn Hasher) {}
 
-    /// Returns whether the payload left its sender. `false` for a message that was dropped by a limit of bandwidth or size.
+    /// Returns whether the payload left its sender.
+    /// `false` for a message that was dropped by a limit of bandwidth or size.
     fn was_sent(&self) -> bool {
         self.send_failure().is_none()
     }
@@ -184,7 +189,8 @@ impl<T: Data> Payload for T {
     fn write(&self, text: &mut Vec<u8>) {
         let start = text.len();
         if flat::encode(self, text).is_err() {
-            // The payload does not fit into a flat body, so write it as ordinary JSON. This happens only for events, which are never sent.
+            // The payload does not fit into a flat body, so write it as ordinary JSON.
+            // This happens only for events, which are never sent.
             text.truncate(start);
             let json = serde_json::to_string(self).unwrap_or_else(|_| "null".to_owned());
             text.extend_from_slice(json.as_bytes());
@@ -232,7 +238,8 @@ fn measure_by_writing(payload: &dyn Payload) -> usize {
     text.len()
 }
 
-/// Hashes a payload through `dyn Hasher`, so that the payload's `Hash` is not compiled again for each hasher that searches for values.
+/// Hashes a payload through `dyn Hasher`, so that the payload's `Hash` is not compiled again for each hasher
+/// that searches for values.
 struct ErasedHash<'a>(&'a dyn Payload);
 
 impl Hash for ErasedHash<'_> {
@@ -241,7 +248,8 @@ impl Hash for ErasedHash<'_> {
     }
 }
 
-/// Returns the total simulated size of a message's values, in bytes. It is 0 for external programs, whose messages have their real size.
+/// Returns the total simulated size of a message's values, in bytes.
+/// It is 0 for external programs, whose messages have their real size.
 pub fn value_bytes(message: &dyn Payload, sizes: &ValueSizes) -> u64 {
     if message.printed_length().is_some() { 0 } else { sizes.total(&|hasher| message.hash_into(hasher)) }
 }
@@ -382,8 +390,9 @@ pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
     line.extend_from_slice(text.as_bytes());
 }
 
-/// Returns the length in bytes of a message's JSON line, without the newline, and overwrites `body` with the serialized body.
-/// The line is the one that an external program printed, or else the one that `serve` would write.
+/// Returns the length in bytes of a message's JSON line, without the newline, and overwrites `body` with the
+/// serialized body. The line is the one that an external program printed, or else the one that `serve` would
+/// write.
 pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn Payload) -> u64 {
     /// The fixed part of a line: everything except the node numbers and the body.
     const FRAME: &str = r#"{"src": "n", "dest": "n", "body": , "msg_id": 1}}"#;

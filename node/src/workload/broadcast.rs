@@ -60,7 +60,8 @@ pub enum Event {
         /// Number of hops that the value took; 0 at the node that received it from a client.
         hops: u32,
     },
-    /// The node got a value for the first time, through a repair: an exchange in which nodes send each other missing values.
+    /// The node got a value for the first time, through a repair: an exchange in which nodes send each other
+    /// missing values.
     Repaired {
         /// The value.
         value: Value,

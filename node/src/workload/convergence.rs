@@ -1,4 +1,5 @@
-//! Convergence: clients update replicas, such as those of a CRDT, and in the end all must have the same state.
+//! Convergence: clients update replicas, such as those of a CRDT, and in the end all must have the same
+//! state.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -12,8 +13,8 @@ mod random_data;
 
 /// The workload `convergence`, with updates of type `U` and states of type `S`.
 ///
-/// States are compared with `==`. So `S` is what a client sees, such as a `String` or a `BTreeSet`, without what may differ between
-/// correct replicas, such as their ids or the order in which updates arrived.
+/// States are compared with `==`. So `S` is what a client sees, such as a `String` or a `BTreeSet`, without
+/// what may differ between correct replicas, such as their ids or the order in which updates arrived.
 #[non_exhaustive]
 pub struct Convergence<U, S>(PhantomData<fn() -> (U, S)>);
 
@@ -25,13 +26,16 @@ impl<U, S> fmt::Debug for Convergence<U, S> {
 
 /// A change that a client asks a replica to make. `impl Update for Edit {}` is enough for most types.
 pub trait Update: Data {
-    /// Draws a random update. It does not know the state, so a replica must accept any update, such as a position beyond the end.
+    /// Draws a random update.
+    /// It does not know the state, so a replica must accept any update, such as a position beyond the end.
     ///
-    /// By default all variants are equally likely, and values are small, so that updates often conflict: numbers from 0 to 7, or from
-    /// -4 to 3 if they have a sign; one letter from `a` to `h` for a `char` or a `String`; up to 3 elements in a collection.
+    /// By default all variants are equally likely, and values are small, so that updates often conflict:
+    /// numbers from 0 to 7, or from -4 to 3 if they have a sign; one letter from `a` to `h` for a `char` or a
+    /// `String`; up to 3 elements in a collection.
     ///
     /// # Panics
-    /// By default, if the type accepts no such values, or has `#[serde(tag)]`, `#[serde(untagged)]` or `#[serde(flatten)]`.
+    /// By default, if the type accepts no such values, or has `#[serde(tag)]`, `#[serde(untagged)]` or
+    /// `#[serde(flatten)]`.
     fn draw(rng: &mut Stream) -> Self {
         random_data::draw(rng).unwrap_or_else(|error| {
             let name = std::any::type_name::<Self>();

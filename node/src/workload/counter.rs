@@ -97,7 +97,8 @@ pub struct Slot {
     pub nonce: u64,
 }
 
-/// An event that a node emits. `extent` is the version number of a slot: the sum of `|delta|` over its adds, which only grows.
+/// An event that a node emits.
+/// `extent` is the version number of a slot: the sum of `|delta|` over its adds, which only grows.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Event {

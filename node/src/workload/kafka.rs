@@ -29,8 +29,8 @@ pub enum Request {
         /// Any JSON value.
         msg: Value,
     },
-    /// Return messages of these logs. A client that has already subscribed to keys ignores the offsets given in a scenario file, and
-    /// continues from its own position.
+    /// Return messages of these logs. A client that has already subscribed to keys ignores the offsets given
+    /// in a scenario file, and continues from its own position.
     Poll {
         /// The first offset to return, for each key.
         offsets: Offsets,
@@ -71,7 +71,8 @@ pub enum Response {
     },
 }
 
-/// Deserializes the messages of a poll. Accepts `null` for an empty list, as Maelstrom does, because Go writes a nil slice as `null`.
+/// Deserializes the messages of a poll.
+/// Accepts `null` for an empty list, as Maelstrom does, because Go writes a nil slice as `null`.
 fn deserialize_messages<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, Entries>, D::Error> {

@@ -45,9 +45,10 @@ impl Request {
     }
 }
 
-/// A response to a client. A request that a node rejects with [`KeyDoesNotExist`](crate::node::ErrorCode::KeyDoesNotExist) or
-/// [`PreconditionFailed`](crate::node::ErrorCode::PreconditionFailed) had no effect, but the error must be true: at some moment during
-/// the request the key did not exist, or did not hold the expected value.
+/// A response to a client. A request that a node rejects with
+/// [`KeyDoesNotExist`](crate::node::ErrorCode::KeyDoesNotExist) or
+/// [`PreconditionFailed`](crate::node::ErrorCode::PreconditionFailed) had no effect, but the error must be
+/// true: at some moment during the request the key did not exist, or did not hold the expected value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Response {

@@ -21,7 +21,8 @@ pub(crate) enum Repeatability {
     Interrupted,
     /// A second run had the same events.
     Same,
-    /// A second run had other events. Holds the first difference between two further runs and its likely cause, unless those were the same.
+    /// A second run had other events.
+    /// Holds the first difference between two further runs and its likely cause, unless those were the same.
     Differs(Option<(Difference, &'static str)>),
 }
 
@@ -60,7 +61,8 @@ impl Repeatability {
     }
 }
 
-/// Traces two runs of a program that is known not to be deterministic, to find the first event in which they differ.
+/// Traces two runs of a program that is known not to be deterministic, to find the first event in which they
+/// differ.
 pub(crate) fn find_difference(
     subject: Subject,
     scenario: &Scenario,
@@ -86,7 +88,8 @@ pub(crate) fn find_difference(
     })))
 }
 
-/// Returns a likely cause of the difference between two runs. A restriction of the system takes priority over a guess from the event.
+/// Returns a likely cause of the difference between two runs.
+/// A restriction of the system takes priority over a guess from the event.
 pub(crate) fn guess_cause(subject: Subject, difference: &Difference) -> &'static str {
     if subject.is_restricted() {
         return "The cause may be the random numbers or the memory addresses that a warning of this run names: on this \
@@ -176,7 +179,8 @@ fn differ_only_in_timestamps(a: &Value, b: &Value) -> bool {
     }
 }
 
-/// Returns whether two numbers look like timestamps of about the same time: both are large, and they differ by less than 0.01 %.
+/// Returns whether two numbers look like timestamps of about the same time: both are large, and they differ
+/// by less than 0.01 %.
 fn are_timestamps(a: &Value, b: &Value) -> bool {
     /// September 2001 as a Unix timestamp in seconds. Later times exceed this number in any unit.
     const MIN_TIMESTAMP: f64 = 1e9;

@@ -16,7 +16,8 @@ pub(crate) enum Drawable {
 }
 
 impl Drawable {
-    /// Returns the events and the summary of the failure, which may take one more run. `None` after a signal, or if that run does not fail.
+    /// Returns the events and the summary of the failure, which may take one more run.
+    /// `None` after a signal, or if that run does not fail.
     pub(crate) fn into_run(self, subject: Subject, interrupt: &Interrupt) -> Option<(Timeline, Summary)> {
         match self {
             Drawable::Recorded(run) => Some(*run),

@@ -1,5 +1,5 @@
-//! What a command knows about a failing run. The diagram, saving, the check for determinism and shrinking share it, so that none of them
-//! repeats a run that another has made.
+//! What a command knows about a failing run. The diagram, saving, the check for determinism and shrinking
+//! share it, so that none of them repeats a run that another has made.
 
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -53,7 +53,8 @@ impl FailingRun {
         }
     }
 
-    /// Begins with the run of one of many seeds, which had no observer. That of a built-in protocol has no digest, so it does not count.
+    /// Begins with the run of one of many seeds, which had no observer.
+    /// That of a built-in protocol has no digest, so it does not count.
     pub(crate) fn after_seed(
         subject: Subject,
         scenario: &Scenario,
@@ -76,7 +77,8 @@ impl FailingRun {
         failing
     }
 
-    /// Runs the scenario as [`tracing::run`] does, and keeps what is needed if the run fails. A second run also shows whether it repeats.
+    /// Runs the scenario as [`tracing::run`] does, and keeps what is needed if the run fails.
+    /// A second run also shows whether it repeats.
     pub(crate) fn run(
         &mut self,
         options: RecordOptions<'_>,
@@ -128,7 +130,8 @@ impl FailingRun {
         }
     }
 
-    /// Checks whether a second run of an external program has the same events. If not, two more runs look for the first difference.
+    /// Checks whether a second run of an external program has the same events.
+    /// If not, two more runs look for the first difference.
     pub(crate) fn check_repeatability(&mut self, interrupt: &Interrupt) -> Result<Repeatability, Failure> {
         if self.scenario.program.is_none() {
             return Ok(Repeatability::BuiltIn);
@@ -141,7 +144,8 @@ impl FailingRun {
         }
     }
 
-    /// Returns a run, or `None` if a signal comes first. A run of a system is too large to be repeated only for a comparison.
+    /// Returns a run, or `None` if a signal comes first.
+    /// A run of a system is too large to be repeated only for a comparison.
     pub(super) fn observe(
         &mut self,
         jobs: usize,
@@ -155,7 +159,8 @@ impl FailingRun {
         Ok(self.observed.clone())
     }
 
-    /// Makes the runs that are still missing, on up to `jobs` threads: the first one, and for an external program a second one to compare it with.
+    /// Makes the runs that are still missing, on up to `jobs` threads: the first one, and for an external
+    /// program a second one to compare it with.
     fn make_missing_runs(&mut self, jobs: usize, interrupt: &Interrupt) -> Result<(), Failure> {
         if self.scenario.program.is_none() {
             self.is_repeatable = Some(true);
@@ -183,7 +188,8 @@ impl FailingRun {
     }
 }
 
-/// Runs a scenario `count` times. With an observer no process is forked, which could hide that a program is not deterministic.
+/// Runs a scenario `count` times.
+/// With an observer no process is forked, which could hide that a program is not deterministic.
 fn observe_runs(protocol: &dyn Protocol, scenario: &Scenario, count: usize, jobs: usize) -> Vec<ObservedRun> {
     let observe = |(): &mut (), _| {
         let mut requests = ExplicitRecorder::new(protocol, scenario);

@@ -1,4 +1,5 @@
-//! Saves scenarios with all random choices written out, so that the run can be repeated without drawing them again.
+//! Saves scenarios with all random choices written out, so that the run can be repeated without drawing them
+//! again.
 //!
 //! Failing scenarios are saved automatically, in the folder `failures/`.
 
@@ -36,8 +37,8 @@ pub(crate) fn write(subject: Subject, scenario: &Scenario, path: &Path) -> Resul
     atomic_file::write(path, text.as_bytes()).map_err(to_failure)
 }
 
-/// Saves a failing scenario as `failures/NAME-seed-7.json` and returns the path. If that file holds a different scenario, tries
-/// `NAME-seed-7-2.json`, and so on.
+/// Saves a failing scenario as `failures/NAME-seed-7.json` and returns the path.
+/// If that file holds a different scenario, tries `NAME-seed-7-2.json`, and so on.
 pub(crate) fn save_failing_scenario(subject: Subject, scenario: &Scenario) -> Result<PathBuf, Failure> {
     save_failure_of_program(subject.protocol, scenario, subject.to_saved_program().as_ref())
         .map(|file| file.path)
@@ -102,7 +103,8 @@ pub(crate) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
     Document::parse("the scenario", &json).map_err(Failure::internal)
 }
 
-/// Makes a name safe for file names on any system. Keeps letters, digits, `-`, `_`, and dots that are not at the start.
+/// Makes a name safe for file names on any system.
+/// Keeps letters, digits, `-`, `_`, and dots that are not at the start.
 pub(crate) fn sanitize_file_name(name: &str) -> String {
     /// Maximum length in characters. Most systems allow file names of 255 bytes, and a character has up to 4.
     const MAX_FILE_NAME_CHARS: usize = 50;
@@ -148,9 +150,11 @@ pub(crate) fn format_with_program(json: &str, subject: Subject) -> String {
     with_program(document, subject.to_saved_program().as_ref()).root().pretty()
 }
 
-/// The folder of saved failures, created before it is needed. If it is new and stays empty, dropping this removes it.
+/// The folder of saved failures, created before it is needed.
+/// If it is new and stays empty, dropping this removes it.
 ///
-/// A program may notice a new folder: Python lists that of its script. So all runs of a hunt, and their repetitions, must see it.
+/// A program may notice a new folder: Python lists that of its script.
+/// So all runs of a hunt, and their repetitions, must see it.
 pub(crate) struct EarlyFolder {
     is_new: bool,
 }
@@ -170,8 +174,8 @@ impl Drop for EarlyFolder {
     }
 }
 
-/// Returns a scenario of a system file with the identity of its failure, the steps of its faults, and the types of
-/// requests that its run has served.
+/// Returns a scenario of a system file with the identity of its failure, the steps of its faults, and the
+/// types of requests that its run has served.
 pub(crate) fn with_identity(mut scenario: Scenario, summary: &Summary) -> Scenario {
     let identity = summary.fingerprint(&scenario);
     if let Some(system) = &mut scenario.system {

@@ -1,4 +1,5 @@
-//! The search for a smaller failure: keeps it within its budget, checks the smallest scenario and writes it. It prints no result.
+//! The search for a smaller failure: keeps it within its budget, checks the smallest scenario and writes it.
+//! It prints no result.
 
 use std::cell::Cell;
 use std::ops::ControlFlow;
@@ -83,7 +84,8 @@ pub(crate) struct ShrinkResult {
     /// The varied settings and the rare paths that the smallest run needs, in words.
     pub(crate) needs: Vec<String>,
     pub(crate) end: SearchEnd,
-    /// Number of smaller scenarios that were tried. If the search has finished, it does not depend on `--jobs`.
+    /// Number of smaller scenarios that were tried.
+    /// If the search has finished, it does not depend on `--jobs`.
     pub(crate) candidates_tried: u64,
     /// The file of the smallest scenario.
     pub(crate) path: PathBuf,
@@ -103,7 +105,8 @@ impl ShrinkResult {
         format_with_program(&self.after.scenario.to_concise_json(), self.subject)
     }
 
-    /// Returns the error with which the command ends, after it has printed the result: the file was not written, or a signal came.
+    /// Returns the error with which the command ends, after it has printed the result: the file was not
+    /// written, or a signal came.
     pub(crate) fn into_status(self) -> Result<(), Failure> {
         self.write_result?;
         if self.end == SearchEnd::Interrupted {
@@ -117,7 +120,8 @@ impl ShrinkResult {
 
 /// Shrinks a failing scenario, and writes the result to `path`.
 ///
-/// A candidate is rejected if the workload's default protocol in `built_in` fails it too, because it is probably unsolvable.
+/// A candidate is rejected if the workload's default protocol in `built_in` fails it too, because it is
+/// probably unsolvable.
 pub(crate) fn search(
     built_in: &Protocols,
     failing: &mut FailingRun,
@@ -285,7 +289,8 @@ fn to_failure(error: &SearchError, failing: &Scenario) -> Failure {
     }
 }
 
-/// Returns `smallest` with its origin in `about`. Drops its expectations, except a bound whose violation is the failure.
+/// Returns `smallest` with its origin in `about`.
+/// Drops its expectations, except a bound whose violation is the failure.
 fn note_origin(smallest: &Scenario, failing: &Scenario, fingerprint: &str) -> Scenario {
     let Scenario { name, seed, .. } = failing;
     let about =

@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-/// The least time for which a hunt waits for its runs after `--for`. A long hunt waits for a tenth of its time.
+/// The least time for which a hunt waits for its runs after `--for`.
+/// A long hunt waits for a tenth of its time.
 const MIN_GRACE: Duration = Duration::from_secs(2);
 
 /// Returns the time after which a hunt of this duration abandons its runs.

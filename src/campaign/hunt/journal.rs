@@ -1,6 +1,7 @@
 //! What a hunt has found so far, in memory and on disk.
 //!
-//! Which run best shows a failure is known only at the end. Until then the first run of each is kept in a file, in case the hunt is killed.
+//! Which run best shows a failure is known only at the end.
+//! Until then the first run of each is kept in a file, in case the hunt is killed.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -130,7 +131,8 @@ impl<'a> Journal<'a> {
         result
     }
 
-    /// Removes the files that this hunt has created for runs that smaller ones have replaced. `examined` are those of the smaller ones.
+    /// Removes the files that this hunt has created for runs that smaller ones have replaced.
+    /// `examined` are those of the smaller ones.
     pub(super) fn remove_replaced_files(&self, examined: &[PathBuf], result: &HuntResult) {
         // A file that stays is only one more example of a failure, so errors are ignored.
         for (saved, SavedFile { path, is_new }) in &self.saved {

@@ -51,7 +51,8 @@ pub(crate) struct MeasuredRun {
 }
 
 impl MeasuredRun {
-    /// Runs a seed. A server that does not start fails it, because it has met a drawn setting or count that breaks it.
+    /// Runs a seed.
+    /// A server that does not start fails it, because it has met a drawn setting or count that breaks it.
     pub(super) fn of_seed(sorter: Sorter, plan: &Plan, seed: u64, repetition: Repetition) -> MeasuredRun {
         let subject = sorter.subject;
         let name = format!("seed {seed}");

@@ -32,8 +32,8 @@ pub(super) fn list_tried_steps(planned: &PlannedRun, driver: &Driver, summary: &
     coverage
 }
 
-/// Adds what the run without faults could not show: the steps of restarts and actions, if this run interrupts them,
-/// and the rarer types of requests.
+/// Adds what the run without faults could not show: the steps of restarts and actions, if this run interrupts
+/// them, and the rarer types of requests.
 fn add_unforeseen_steps(coverage: &mut StepCoverage, planned: &PlannedRun, log: StepLog<'_>) {
     let interruptions = planned.trials.iter().filter(|trial| trial.step.is_none());
     let faults = BTreeSet::from_iter(interruptions.map(|trial| trial.fault));

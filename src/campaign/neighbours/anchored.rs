@@ -1,5 +1,5 @@
-//! Aims the faults of a saved failure at their steps again, and then at each other step of the same tasks, because a
-//! change of the program renumbers the steps.
+//! Aims the faults of a saved failure at their steps again, and then at each other step of the same tasks,
+//! because a change of the program renumbers the steps.
 
 use std::ops::ControlFlow;
 
@@ -44,8 +44,8 @@ impl Search<'_> {
         anchors.len() == saved.faults.len() && !progress.has_fired.contains(&false)
     }
 
-    /// Moves some faults to the first step of their tasks, then to the second, and so on until those have no more.
-    /// The others wait for their own steps.
+    /// Moves some faults to the first step of their tasks, then to the second, and so on until those have no
+    /// more. The others wait for their own steps.
     fn try_positions(
         &mut self,
         base: &Scenario,

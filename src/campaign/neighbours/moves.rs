@@ -1,6 +1,7 @@
 //! Moves faults and deviations to what the program does now: its syncs, answers and messages.
 //!
-//! A saved failure has only times. After a change of the program, something else happens at those times, or nothing.
+//! A saved failure has only times.
+//! After a change of the program, something else happens at those times, or nothing.
 
 use rumormill_core::internal::{FaultTiming, ProgramFault, is_crash_state};
 
@@ -34,7 +35,8 @@ pub(super) struct Moments {
 
 impl Observer for Moments {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        // As for an aimed fault, the very end would be too late for a program, whose clock is some microseconds ahead.
+        // As for an aimed fault, the very end would be too late for a program, whose clock is some
+        // microseconds ahead.
         let late_in = |start: Time, length: Span| start + Span::from_nanos(length.as_nanos() / 16 * 15);
         match *event {
             TraceEvent::Sync { node, .. } => _ = self.last_sync_starts.insert(node, now),
@@ -61,7 +63,8 @@ impl Observer for Moments {
 impl Moments {
     /// Returns the times to which a fault of the scenario may move, the most promising first.
     ///
-    /// Two orders alternate: the work since the last request before the fault, and all moments by their distance from the fault.
+    /// Two orders alternate: the work since the last request before the fault, and all moments by their
+    /// distance from the fault.
     pub(super) fn times_for(&self, scenario: &Scenario, fault: &Fault) -> Vec<Time> {
         let (nodes, latest_start) = match &fault.fault {
             FaultKind::Aimed(aimed) => (Some(&aimed.nodes), end_of(fault).unwrap_or(Time::MAX)),
@@ -96,7 +99,8 @@ fn distance(a: Time, b: Time) -> u64 {
     a.as_nanos().abs_diff(b.as_nanos())
 }
 
-/// Lets the fault with this index begin at another time. An aimed fault becomes its outage. Faults that take no node down end no earlier.
+/// Lets the fault with this index begin at another time. An aimed fault becomes its outage.
+/// Faults that take no node down end no earlier.
 pub(super) fn move_fault(scenario: &mut Scenario, index: usize, at: Time) {
     let fault = &mut scenario.faults[index];
     if let FaultKind::Aimed(aimed) = &fault.fault {
@@ -112,7 +116,8 @@ pub(super) fn move_fault(scenario: &mut Scenario, index: usize, at: Time) {
     extend_storm(scenario, |_| end);
 }
 
-/// Returns the scenario in which the faults that wait for their chance, such as resets, last at least until `end`.
+/// Returns the scenario in which the faults that wait for their chance, such as resets, last at least until
+/// `end`.
 pub(super) fn with_longer_waits(mut scenario: Scenario, end: Time) -> Scenario {
     for index in 0..scenario.faults.len() {
         let Fault { at, lasts, fault } = &mut scenario.faults[index];

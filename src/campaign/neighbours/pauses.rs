@@ -1,7 +1,7 @@
 //! Inserts pauses between the steps of a scenario, and keeps their order.
 //!
-//! Shrinking leaves each step only the time that the old program needed. With the same steps further apart, a slower program goes through
-//! the same states.
+//! Shrinking leaves each step only the time that the old program needed.
+//! With the same steps further apart, a slower program goes through the same states.
 
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
@@ -9,7 +9,8 @@ use crate::scenario::document::{Document, Raw};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind};
 
-/// Maximum total length of the pauses in a scenario, because a program with timers costs real time even while it is idle.
+/// Maximum total length of the pauses in a scenario, because a program with timers costs real time even while
+/// it is idle.
 const MAX_TOTAL: Span = Span::from_secs(60);
 
 /// Something that a scenario lets happen. The steps of one instant come in this order.
@@ -22,7 +23,8 @@ pub(super) enum Step {
     Request,
 }
 
-/// Returns the scenario with the pause that `pause_after` returns after each step. A deviation moves with the step before it.
+/// Returns the scenario with the pause that `pause_after` returns after each step.
+/// A deviation moves with the step before it.
 pub(super) fn insert(scenario: &Scenario, mut pause_after: impl FnMut(Step) -> Span) -> Scenario {
     let steps = list_steps(scenario);
     let pauses: Vec<Span> = steps.iter().map(|(_, step)| pause_after(*step)).collect();

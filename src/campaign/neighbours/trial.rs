@@ -77,8 +77,8 @@ impl AnsweredRun {
     }
 }
 
-/// Returns whether a scenario passes without its faults, but has the very problem of `summary` if it then lacks
-/// requests that have failed there. A smaller output than all of those runs have is a real loss.
+/// Returns whether a scenario passes without its faults, but has the very problem of `summary` if it then
+/// lacks requests that have failed there. A smaller output than all of those runs have is a real loss.
 fn lacks_load(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary, successes: &[usize]) -> bool {
     let listed_count = scenario.operations.as_ref().map_or(0, Vec::len);
     let failed = Vec::from_iter((0..listed_count).filter(|index| successes.binary_search(index).is_err()));
@@ -174,7 +174,8 @@ impl Answers {
         (pace, last_at)
     }
 
-    /// Returns whether clients have asked in vain since the last fault began. A run that only invariants judge asks nothing.
+    /// Returns whether clients have asked in vain since the last fault began.
+    /// A run that only invariants judge asks nothing.
     fn is_missing(&self) -> bool {
         self.has_request_since_fault && !self.has_answer_since_fault
     }

@@ -1,12 +1,12 @@
 //! Deals seeds to strategies by their shares. It knows no scenario.
 //!
-//! Most failures show in a short run, so those come first. Later runs are longer, so that less of their cost is
-//! the boot.
+//! Most failures show in a short run, so those come first.
+//! Later runs are longer, so that less of their cost is the boot.
 
 use crate::base::sort::ColdSort as _;
 
-/// The number of seeds after which the deal begins again with its shortest runs. It is round, like the seeds at
-/// which people and shards begin.
+/// The number of seeds after which the deal begins again with its shortest runs.
+/// It is round, like the seeds at which people and shards begin.
 pub(crate) const SEEDS_PER_CYCLE: u64 = 100;
 
 /// Distance between the first seeds of two shards that have no last one.
@@ -57,8 +57,8 @@ pub(in crate::campaign) struct Turn {
 impl Turn {
     /// Returns the index at which this run goes on in a list of which each run takes `count` items.
     ///
-    /// Consecutive cycles, and the first cycles of consecutive shards, begin as far apart as they can: at 0, 1/2,
-    /// 1/4, 3/4 and so on. So short hunts from different seeds add up.
+    /// Consecutive cycles, and the first cycles of consecutive shards, begin as far apart as they can: at 0,
+    /// 1/2, 1/4, 3/4 and so on. So short hunts from different seeds add up.
     pub(in crate::campaign) fn find_start(self, length: usize, count: usize) -> usize {
         let cycle = self.seed / SEEDS_PER_SHARD + self.seed % SEEDS_PER_SHARD / SEEDS_PER_CYCLE;
         let first = (u128::from(cycle.reverse_bits()) * length as u128) >> u64::BITS;

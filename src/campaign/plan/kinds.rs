@@ -1,4 +1,5 @@
-//! The kinds of faults that a test or a hunt draws: those that the user names, or else the defaults that apply to the nodes.
+//! The kinds of faults that a test or a hunt draws: those that the user names, or else the defaults that
+//! apply to the nodes.
 
 use rumormill_core::internal::{DiskModel, Drawn, KindRow, MIN_LONG_OUTAGE_WINDOW};
 
@@ -28,7 +29,8 @@ pub(crate) fn is_open_with_disks(settings: &Settings) -> bool {
     settings.nodes.has_disks() && !kinds.is_empty() && kinds.iter().all(is_strategy)
 }
 
-/// Returns the kinds that a hunt names: both strategies unless the user has chosen one, and the defaults unless the user has chosen faults.
+/// Returns the kinds that a hunt names: both strategies unless the user has chosen one, and the defaults
+/// unless the user has chosen faults.
 ///
 /// `survives` is what the workload demands. With disks the faults stay open, as in a test.
 pub(crate) fn for_hunt(settings: &Settings, survives: &[FaultClass]) -> Vec<NemesisKind> {
@@ -203,7 +205,8 @@ fn applies(kind: NemesisKind, settings: &Settings) -> bool {
     use NemesisKind::*;
     let nodes = settings.nodes;
     let is_rust = matches!(nodes, NodeKind::Rust);
-    // A seed that draws only faults of missing links is wasted, which matters only for the costly runs with disks.
+    // A seed that draws only faults of missing links is wasted, which matters only for the costly runs with
+    // disks.
     let has_peers = settings.node_count() > 1 || !nodes.has_disks();
     match kind {
         Partition => nodes.system_file().map_or(has_peers, Deployment::has_links_to_cut),

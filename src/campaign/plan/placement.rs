@@ -1,14 +1,17 @@
-//! Chooses the times of the requests of a run. The requests themselves, their order and their clients stay those of the load.
+//! Chooses the times of the requests of a run.
+//! The requests themselves, their order and their clients stay those of the load.
 
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
-/// The longest time from a request to the fault that should interrupt it. It is halved up to four times, because most requests are quicker.
+/// The longest time from a request to the fault that should interrupt it.
+/// It is halved up to four times, because most requests are quicker.
 const MAX_LEAD: Span = Span::from_millis(32);
 
-/// Lists the requests of the load in a scenario. One without any stays as it is, so that its run reports why the load has failed.
+/// Lists the requests of the load in a scenario.
+/// One without any stays as it is, so that its run reports why the load has failed.
 fn write_out(protocol: &dyn Protocol, scenario: &mut Scenario) {
     let calm = Scenario { nemesis: None, ..scenario.clone() };
     let resolved = protocol.resolve(&calm).unwrap_or(calm);
@@ -18,7 +21,8 @@ fn write_out(protocol: &dyn Protocol, scenario: &mut Scenario) {
     }
 }
 
-/// Moves up to half of the requests to where they tell most: just before a listed fault, and just after it. None stays after `load_end`.
+/// Moves up to half of the requests to where they tell most: just before a listed fault, and just after it.
+/// None stays after `load_end`.
 pub(in crate::campaign) fn place_around_faults(
     protocol: &dyn Protocol,
     scenario: &mut Scenario,

@@ -29,14 +29,15 @@ const SHORT_INTERVALS: u64 = 5;
 /// The factor by which a dense run has more requests per second.
 const DENSE_FACTOR: f64 = 3.0;
 
-/// The bounds of the number of requests that are sent almost at once. So they overlap in most runs, whatever their
-/// rate.
+/// The bounds of the number of requests that are sent almost at once.
+/// So they overlap in most runs, whatever their rate.
 pub(in crate::campaign) const BATCH_SIZES: [u32; 2] = [1, 8];
 
 /// The same where requests are few. Large batches would leave most faults without any.
 const SMALL_BATCH_SIZES: [u32; 2] = [1, 3];
 
-/// The latency of nodes in Rust where steps matter. Without one, all steps of a request would share one instant.
+/// The latency of nodes in Rust where steps matter.
+/// Without one, all steps of a request would share one instant.
 const STEP_LATENCY: Span = Span::from_millis(2);
 
 /// The kinds that need TCP.
@@ -65,7 +66,8 @@ pub(in crate::campaign) struct TimedScenario {
 /// A hunt whose calibration has ended.
 pub(in crate::campaign) struct Planner<'a> {
     pub(in crate::campaign) hunt: &'a Hunt<'a>,
-    /// The settings as the user has given them, and the kinds of faults that the calibration has added or removed.
+    /// The settings as the user has given them, and the kinds of faults that the calibration has added or
+    /// removed.
     pub(in crate::campaign) given: Settings,
     pub(in crate::campaign) measured: Measurements,
     pub(in crate::campaign) basis: Basis,
@@ -193,7 +195,8 @@ impl<'a> Planner<'a> {
     /// Returns the ways in which the kinds of the hunt may take some node away.
     pub(in crate::campaign) fn list_absences(&self) -> Vec<Absence> {
         let mut kinds = self.basis.kinds.clone();
-        // Among the defaults, `kill-all` stands for all kills. By its name it does not allow that of a single node.
+        // Among the defaults, `kill-all` stands for all kills.
+        // By its name it does not allow that of a single node.
         let in_file = self.given.nodes.servers().map(|file| &file.faults.kinds[..]).unwrap_or_default();
         let is_named = self.hunt.named_kinds.contains(&NemesisKind::KillAll)
             || in_file.contains(&KindName::One(NemesisKind::KillAll));
@@ -264,8 +267,8 @@ impl<'a> Planner<'a> {
         require(self.given.workload != command::NAME, Refusal::System("the command is one long request"))
     }
 
-    /// Refuses unless runs may differ in length. What `--set` adds may need the usual one, and so may a share of
-    /// successes.
+    /// Refuses unless runs may differ in length.
+    /// What `--set` adds may need the usual one, and so may a share of successes.
     pub(in crate::campaign) fn require_open_length(&self) -> Result<(), Refusal> {
         require(self.given.load.time_limit.is_none(), Refusal::Choice("the time limit is given"))?;
         require(self.given.load.availability.is_none(), Refusal::Choice("--availability is given"))?;
@@ -280,7 +283,8 @@ impl<'a> Planner<'a> {
         require(self.largest().faults.is_empty(), Refusal::Choice("each run has an upgrade"))
     }
 
-    /// Returns the rate of a run that would like this one. That of a system file is only the most that is sent.
+    /// Returns the rate of a run that would like this one.
+    /// That of a system file is only the most that is sent.
     pub(in crate::campaign) fn choose_rate(&self, wanted: f64) -> f64 {
         match self.given.load.rate {
             Some(rate) if self.is_rate_given() => rate,
@@ -373,8 +377,8 @@ impl<'a> Planner<'a> {
         Ok(if is_costly && size != Size::Dense { self.with_few_clients(usual) } else { usual })
     }
 
-    /// Keeps the least number of clients with which requests can overlap, unless the user has chosen a range. Each
-    /// client is a process.
+    /// Keeps the least number of clients with which requests can overlap, unless the user has chosen a range.
+    /// Each client is a process.
     pub(in crate::campaign) fn with_few_clients(&self, mut timed: TimedScenario) -> TimedScenario {
         let is_given = self.given.load.varies
             || self.given.scenario_file.is_some()

@@ -61,8 +61,8 @@ pub(in crate::campaign) fn draw_faults(run: &PlannedRun, kinds: &[NemesisKind]) 
     faults
 }
 
-/// Keeps consecutive faults from a random one on, until they have restarted this many nodes. Faults that restart
-/// none all stay.
+/// Keeps consecutive faults from a random one on, until they have restarted this many nodes.
+/// Faults that restart none all stay.
 fn limit_restarts(faults: &mut Vec<Fault>, mut restarts_left: u32, stream: &mut Stream) {
     let first = stream.below(faults.len().max(1) as u64);
     faults.rotate_left(first as usize);
@@ -88,8 +88,8 @@ impl PlannedRun {
         self.scenario.nemesis = None;
     }
 
-    /// Adds what accompanies all random faults: splits in some runs, and requests near the faults. None is sent
-    /// after `load_end`.
+    /// Adds what accompanies all random faults: splits in some runs, and requests near the faults.
+    /// None is sent after `load_end`.
     pub(in crate::campaign) fn accompany(
         mut self,
         basis: &Basis,

@@ -1,8 +1,9 @@
-//! Variants of the scenario for nodes in Rust, whose runs are so many that each can differ in what the user has left
-//! open.
+//! Variants of the scenario for nodes in Rust, whose runs are so many that each can differ in what the user
+//! has left open.
 //!
-//! Fewer nodes need fewer faults to lose a quorum. A longer latency lets elections overlap. With few requests, a node
-//! acts on old data before new data hides the mistake, and with many, requests meet in the same failover.
+//! Fewer nodes need fewer faults to lose a quorum. A longer latency lets elections overlap. With few
+//! requests, a node acts on old data before new data hides the mistake, and with many, requests meet in the
+//! same failover.
 
 use rumormill_core::internal::script::scale;
 

@@ -17,7 +17,8 @@ pub(crate) const COMMAND_LINE: &str = "the command line";
 /// Stands for the name of the workload in the path of a key.
 const WORKLOAD: &str = "*";
 
-/// About how many faults of one kind a swarm has at most if programs have disks. Each restart of a server takes much time.
+/// About how many faults of one kind a swarm has at most if programs have disks.
+/// Each restart of a server takes much time.
 const MAX_FAULTS_WITH_DISKS: u32 = 16;
 
 /// Upper limit of the default time before the first fault.

@@ -1,8 +1,8 @@
 //! Interrupts an action, runs the other actions, runs the first one again, and in the end restarts each role.
 //!
-//! What an interrupted action leaves behind does harm only when that action runs again on the same node, after the
-//! data has changed. What an action has not stored shows only after a restart. Random faults rarely come in these
-//! orders.
+//! What an interrupted action leaves behind does harm only when that action runs again on the same node,
+//! after the data has changed. What an action has not stored shows only after a restart. Random faults rarely
+//! come in these orders.
 
 use rumormill_core::internal::roles_of;
 use rumormill_core::internal::script::{Absence, Cue, Effect, Line, Rest, Round, Script, Target, scale};

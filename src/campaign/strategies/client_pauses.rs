@@ -1,7 +1,8 @@
-//! Pauses a client while it works between two exchanges with the servers, for nearly as long as its request may take.
+//! Pauses a client while it works between two exchanges with the servers, for nearly as long as its request
+//! may take.
 //!
-//! Its lock or lease can then expire, and what it has read can become stale, while its write is still acknowledged. A
-//! random pause rarely has both the right moment and the right length.
+//! Its lock or lease can then expire, and what it has read can become stale, while its write is still
+//! acknowledged. A random pause rarely has both the right moment and the right length.
 
 use rumormill_core::internal::script::{
     Anchor, Cue, Line, Rest, Round, Script, StepEvent, Target, TaskClass, UsualTask, scale,

@@ -1,7 +1,8 @@
 //! Failovers in a row: takes one replica away after the other, each just when the one before returns.
 //!
-//! Many bugs of replication need two faults. The first leaves a node with old or uncommitted data, and the second
-//! gives that node a say before it has caught up. Faults at random times rarely follow each other so closely.
+//! Many bugs of replication need two faults. The first leaves a node with old or uncommitted data, and the
+//! second gives that node a say before it has caught up. Faults at random times rarely follow each other so
+//! closely.
 
 use rumormill_core::internal::script::{Absence, Cue, Effect, Line, Rest, Round, Script, Target, scale};
 
@@ -16,11 +17,12 @@ use crate::campaign::settings::NodeKind;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::run::Protocol;
 
-/// The factor by which servers get more requests per second. Each absence needs writes and reads at all nodes.
+/// The factor by which servers get more requests per second.
+/// Each absence needs writes and reads at all nodes.
 const RATE_FACTOR: f64 = 2.0;
 
-/// How many times as often as any other absence an isolation is drawn. An isolated node goes on taking requests, and
-/// costs no restart.
+/// How many times as often as any other absence an isolation is drawn.
+/// An isolated node goes on taking requests, and costs no restart.
 const ISOLATION_WEIGHT: usize = 5;
 
 struct Failovers {

@@ -10,7 +10,8 @@ use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::run::Protocol;
 use crate::sim::fault::{FaultKind, NemesisKind};
 
-/// The lengths of the runs, in seconds. The outage takes more than half, so it outlasts 45 s, 100 s and 5 minutes.
+/// The lengths of the runs, in seconds.
+/// The outage takes more than half, so it outlasts 45 s, 100 s and 5 minutes.
 const RUN_SECONDS: [u64; 3] = [90, 200, 570];
 
 /// The number of requests of a run.

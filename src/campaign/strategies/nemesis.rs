@@ -1,5 +1,5 @@
-//! The scenario's own nemesis, whose faults mostly respond to events. It is the only strategy if the user has chosen
-//! how faults are combined.
+//! The scenario's own nemesis, whose faults mostly respond to events.
+//! It is the only strategy if the user has chosen how faults are combined.
 
 use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::placement::place_around_faults;

@@ -1,5 +1,5 @@
-//! Faults of a single kind. Among twenty kinds they are rare, and restarts erase their damage, such as a cached
-//! address.
+//! Faults of a single kind.
+//! Among twenty kinds they are rare, and restarts erase their damage, such as a cached address.
 
 use rumormill_core::internal::{Drawn, KindRow};
 
@@ -11,7 +11,8 @@ use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
 
-/// The default kinds that get runs of their own. Splits need none, because they accompany a third of all runs.
+/// The default kinds that get runs of their own.
+/// Splits need none, because they accompany a third of all runs.
 const SUBTLE_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Stop, NemesisKind::OneClient];
 
 /// The share of each kind that is drawn only on request. With all kinds, they have about half of the runs.

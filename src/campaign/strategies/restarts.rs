@@ -1,5 +1,5 @@
-//! Interrupts the restart of each role, and each action, at one step after the other. The run without faults does
-//! not show those steps, so the script counts them as they come.
+//! Interrupts the restart of each role, and each action, at one step after the other.
+//! The run without faults does not show those steps, so the script counts them as they come.
 
 use rumormill_core::internal::script::{Absence, Cue, Effect, Line, Rest, Round, Script, Target, scale};
 use rumormill_core::internal::{ACTION_TIME, Action, roles_of};
@@ -22,8 +22,8 @@ const TRIAL_COUNT: usize = 8;
 const UNITS: f64 = 20.0;
 const REQUEST_COUNT: f64 = 80.0;
 
-/// Consecutive trials are this many steps apart. It is prime, so they reach all steps of most tasks, and late ones
-/// early.
+/// Consecutive trials are this many steps apart.
+/// It is prime, so they reach all steps of most tasks, and late ones early.
 const STRIDE: u64 = 101;
 
 struct Restarts {

@@ -1,7 +1,8 @@
-//! A fault at every step. A request has few steps, and a fault at a random time mostly falls between two requests.
+//! A fault at every step.
+//! A request has few steps, and a fault at a random time mostly falls between two requests.
 //!
-//! The run without faults shows the steps, and [`pairs`] lists the faults that apply to each. A run tries one share
-//! of these pairs, one after the other in one boot. Consecutive runs take the next shares.
+//! The run without faults shows the steps, and [`pairs`] lists the faults that apply to each. A run tries one
+//! share of these pairs, one after the other in one boot. Consecutive runs take the next shares.
 
 use rumormill_core::internal::script::{
     Absence, Cue, Effect, Line, Mark, Rest, Round, Script, Target, UsualTask, scale,
@@ -33,7 +34,8 @@ const UNITS: f64 = 50.0;
 const REQUESTS_PER_UNIT: f64 = 4.0;
 const REQUEST_COUNTS: [f64; 2] = [100.0, 400.0];
 
-/// About how many requests pass until the step of a pair comes, and until the system has recovered from its fault.
+/// About how many requests pass until the step of a pair comes, and until the system has recovered from its
+/// fault.
 const REQUESTS_PER_PAIR: f64 = 5.0;
 
 /// The share of the load in which there are faults. Later requests reveal the damage.
@@ -128,7 +130,8 @@ impl Sweep {
         [own, spare].concat()
     }
 
-    /// Returns the script for work that only some requests cause, such as a compaction. No usual task has its steps.
+    /// Returns the script for work that only some requests cause, such as a compaction.
+    /// No usual task has its steps.
     fn draw_rare_outages(&self, run: &PlannedRun, unit: Span, stream: &mut Stream) -> Option<Script> {
         let outages = Vec::from_iter(
             self.absences.iter().copied().filter(|absence| matches!(absence, Absence::Kill | Absence::Crash)),
@@ -152,7 +155,8 @@ impl Sweep {
     }
 }
 
-/// Returns the scenario of the runs. Servers get few requests in a long run, because each pair waits for a recovery.
+/// Returns the scenario of the runs.
+/// Servers get few requests in a long run, because each pair waits for a recovery.
 fn load(planner: &Planner<'_>) -> Result<TimedScenario, Refusal> {
     if planner.given.nodes.servers().is_none() {
         let time_limit = planner.choose_length(planner.time_limit + planner.time_limit);

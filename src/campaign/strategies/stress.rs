@@ -1,4 +1,5 @@
-//! No faults, but all clients busy. Races between requests and lagging replicas need many requests that overlap.
+//! No faults, but all clients busy.
+//! Races between requests and lagging replicas need many requests that overlap.
 
 use crate::base::time::Span;
 use crate::campaign::pace;
@@ -55,7 +56,8 @@ fn load(planner: &Planner<'_>, load: pace::Stress) -> Result<TimedScenario, Fail
     let mut settings = planner.given.clone();
     settings.network.latency_shape.get_or_insert(LatencyShape::Exponential);
     settings.load.batch = Some(BATCH_SIZES);
-    // The nemesis implies the ranges of the load, so it is loaded, too. For that its delay must fit into the run.
+    // The nemesis implies the ranges of the load, so it is loaded, too.
+    // For that its delay must fit into the run.
     settings.faults.delay = Some(Span::ZERO);
 
     let mut timed = planner.load(settings, Span::from_nanos(load.time_limit_ns), load.rate)?;

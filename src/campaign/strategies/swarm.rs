@@ -54,8 +54,8 @@ impl Strategy for Swarm {
     }
 }
 
-/// Returns whether the swarm with this number has restarts. The last of each deal has none, because they erase the
-/// damage of other faults.
+/// Returns whether the swarm with this number has restarts.
+/// The last of each deal has none, because they erase the damage of other faults.
 fn has_restarts(number: u64) -> bool {
     !(number + 1).is_multiple_of(SWARMS_PER_DEAL)
 }
@@ -82,7 +82,8 @@ fn deal_kinds(kinds: &[NemesisKind], number: u64) -> Vec<NemesisKind> {
     if hand.is_empty() { deck } else { hand }
 }
 
-/// Draws the fault during which the load ends. Later writes would repair what a node has failed to send again.
+/// Draws the fault during which the load ends.
+/// Later writes would repair what a node has failed to send again.
 fn draw_last_fault(run: &PlannedRun, basis: &Basis, number: u64) -> Option<Fault> {
     let drawn = draw_series(run, take_in_turn(&list_lasting(&basis.kinds), number)?).pop()?;
     let end_percent = if basis.places_requests { 80 } else { 100 };

@@ -83,7 +83,8 @@ impl RunOutcome {
             }
         };
 
-        // If each seed draws its own kinds, some often do nothing. The tally says which have done nothing in all runs.
+        // If each seed draws its own kinds, some often do nothing.
+        // The tally says which have done nothing in all runs.
         let mut kinds = scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds);
         let mut warnings = warnings::list_relevant(summary);
         if kinds.any(|kind| matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive)) {
@@ -112,7 +113,8 @@ impl RunOutcome {
         }
     }
 
-    /// Treats the last faults of the scenario's list like those of a swarm: the tally says if their kind has done nothing in all runs.
+    /// Treats the last faults of the scenario's list like those of a swarm: the tally says if their kind has
+    /// done nothing in all runs.
     pub(crate) fn excuse_drawn_faults(&mut self, scenario: &Scenario, summary: &Summary, drawn_count: usize) {
         let to_warning = |(fault, effect): (&Fault, _)| match effect {
             FaultEffect::None(cause) => Some(WarningKind::of_idle_fault(fault.fault.name(), cause)),

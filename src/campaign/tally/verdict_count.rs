@@ -1,6 +1,8 @@
-//! The count of the verdicts of many runs, and what follows from it: the failure rate and the overall verdict.
+//! The count of the verdicts of many runs, and what follows from it: the failure rate and the overall
+//! verdict.
 //!
-//! Every command that runs many seeds, or reads their results, concludes from this count. A run with an unknown verdict is no failure.
+//! Every command that runs many seeds, or reads their results, concludes from this count.
+//! A run with an unknown verdict is no failure.
 
 use crate::sweep::Rate;
 use crate::workload::Verdict;
@@ -17,7 +19,8 @@ pub(crate) struct VerdictCount {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tolerance {
     None,
-    /// For a hunt. It chooses its own faults, and among thousands of runs a few may leave the judge too little.
+    /// For a hunt.
+    /// It chooses its own faults, and among thousands of runs a few may leave the judge too little.
     OneInHundred,
 }
 
@@ -37,7 +40,8 @@ impl VerdictCount {
         self.verdict_with(Tolerance::None)
     }
 
-    /// Returns the verdict of all runs: one failure fails them, and more unknown verdicts than are tolerated make it unknown.
+    /// Returns the verdict of all runs: one failure fails them, and more unknown verdicts than are tolerated
+    /// make it unknown.
     pub(crate) fn verdict_with(self, tolerance: Tolerance) -> Verdict {
         let max_unknown = match tolerance {
             Tolerance::None => 0,
@@ -72,7 +76,8 @@ impl VerdictCount {
         format!("{failures} of {runs} {noun} failed{unknown}")
     }
 
-    /// Returns the conclusion if no run failed. If all passed, it includes the upper confidence bound on the failure rate.
+    /// Returns the conclusion if no run failed.
+    /// If all passed, it includes the upper confidence bound on the failure rate.
     pub(crate) fn describe_no_failure(self) -> String {
         let VerdictCount { runs, unknown, .. } = self;
         if unknown > 0 {

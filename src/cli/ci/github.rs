@@ -1,4 +1,5 @@
-//! Annotations on GitHub Actions. The runner reads its commands from both stdout and stderr; they go to stderr, so that results stay intact.
+//! Annotations on GitHub Actions.
+//! The runner reads its commands from both stdout and stderr; they go to stderr, so that results stay intact.
 
 use std::io::Write as _;
 

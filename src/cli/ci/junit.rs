@@ -1,4 +1,5 @@
-//! JUnit XML, which most CI systems display. A failed run is a `failure`; one without a verdict, or that could not be made, is an `error`.
+//! JUnit XML, which most CI systems display.
+//! A failed run is a `failure`; one without a verdict, or that could not be made, is an `error`.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -52,7 +53,8 @@ fn write_case(xml: &mut String, class_name: &str, case: &Case) {
     _ = writeln!(xml, ">\n      {content}\n    </testcase>");
 }
 
-/// Escapes one line. XML 1.0 has no way to write control characters, U+FFFE and U+FFFF, so they are spelt out as in a report.
+/// Escapes one line.
+/// XML 1.0 has no way to write control characters, U+FFFE and U+FFFF, so they are spelt out as in a report.
 fn escape(text: &str) -> String {
     let mut escaped = String::new();
     for c in printable(&without_secrets(text)).chars() {

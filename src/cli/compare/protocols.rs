@@ -34,14 +34,15 @@ pub(super) struct ClusterArgs {
     /// Compare the protocols in this scenario: a file, or the name of a built-in one.
     #[arg(long, value_name = "SCENARIO", conflicts_with_all = ["nodes", "latency", "loss", "rate", "time_limit", "bandwidth"])]
     scenario: Option<String>,
-    /// Size of each value, such as 10kB. Without --scenario, the nodes then form a peer-to-peer network on the internet: each dials 8 random
-    /// others, and has 10 s to settle in before the first value.
+    /// Size of each value, such as 10kB. Without --scenario, the nodes then form a peer-to-peer network on
+    /// the internet: each dials 8 random others, and has 10 s to settle in before the first value.
     #[arg(long, value_name = "SIZE")]
     size: Option<ByteSize>,
     /// Number of nodes (default: 25; with --size 100).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     nodes: Option<u32>,
-    /// Mean latency between nodes, which is exponentially distributed (default: 20ms; with --size each pair has its own, from 10ms to 150ms).
+    /// Mean latency between nodes, which is exponentially distributed (default: 20ms; with --size each pair
+    /// has its own, from 10ms to 150ms).
     #[arg(long, value_name = "LENGTH")]
     latency: Option<Span>,
     /// What each node can send, such as 10Mbit/s (default: no limit; with --size 50Mbit/s).
@@ -50,7 +51,8 @@ pub(super) struct ClusterArgs {
     /// Probability that a message is lost.
     #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = crate::cli::probability_format::parse_chance)]
     loss: Chance,
-    /// Requests per second from all clients together. For broadcast, half of them are new values (default: 10; with --size 2).
+    /// Requests per second from all clients together.
+    /// For broadcast, half of them are new values (default: 10; with --size 2).
     #[arg(long, value_name = "HZ", value_parser = load::parse_number)]
     rate: Option<f64>,
     /// How long clients send requests.
@@ -62,7 +64,8 @@ pub(super) struct ClusterArgs {
     /// Seeds to run with each protocol (default: 0..10; with --for as many as fit).
     #[arg(long, value_name = "A..B", value_parser = load::parse_seeds)]
     seeds: Option<Range<u64>>,
-    /// Find the protocol with the fewest messages at which 99 % of the values reach all nodes within this time in every run.
+    /// Find the protocol with the fewest messages at which 99 % of the values reach all nodes within this
+    /// time in every run.
     #[arg(long, value_name = "LENGTH")]
     within: Option<Span>,
     /// Number of threads (default: number of cores). The output does not depend on it.
@@ -94,7 +97,8 @@ pub(super) struct Contender<'a> {
     value: Raw,
 }
 
-/// Parses the arguments as protocols. Returns `None` if they are meant as paths: none names a protocol, or one exists on disk.
+/// Parses the arguments as protocols.
+/// Returns `None` if they are meant as paths: none names a protocol, or one exists on disk.
 pub(super) fn parse_contenders<'a>(
     protocols: &'a Protocols,
     args: &[&Path],
@@ -158,7 +162,8 @@ pub(super) fn compare(
     };
     let has_figure = |name: &str| Figure::find(first.figures.iter().chain(METRICS), name).is_some();
     let figures = match args.figures.as_slice() {
-        // The workload has neither latency figure. An empty list makes the sweep show the workload's default figures.
+        // The workload has neither latency figure.
+        // An empty list makes the sweep show the workload's default figures.
         [] if !has_figure("time_to_all_p99") && !has_figure("time_to_answer_p99") => Vec::new(),
         [] => {
             let bounded_figures = base.scenario.expect.bounds.keys().map(String::as_str);
@@ -191,7 +196,8 @@ pub(super) fn compare(
     print(out, &settings).map(|()| code)
 }
 
-/// Lists the topology, network and warm-up settings, as `key=value`. With `--size`, results depend on these defaults.
+/// Lists the topology, network and warm-up settings, as `key=value`.
+/// With `--size`, results depend on these defaults.
 fn describe_settings(scenario: &Scenario, terminal: Terminal) -> String {
     let document =
         Document::parse("the comparison", &scenario.to_concise_json()).expect("a scenario is valid JSON");
@@ -209,7 +215,8 @@ fn describe_settings(scenario: &Scenario, terminal: Terminal) -> String {
     screen.finish()
 }
 
-/// Number of outbound connections of each node with `--size`. Inbound connections add about as many neighbours again.
+/// Number of outbound connections of each node with `--size`.
+/// Inbound connections add about as many neighbours again.
 const DIALLED_PEERS: u32 = 8;
 
 impl ClusterArgs {
@@ -270,8 +277,9 @@ impl ClusterArgs {
         })
     }
 
-    /// Returns the defaults for values with a size. Latencies are those of github.com/vyzo/gerbil-simsub, and the bandwidth is that of most
-    /// nodes in the GossipSub tests of libp2p/test-plans. The queues are long, because TCP would drop no message.
+    /// Returns the defaults for values with a size. Latencies are those of github.com/vyzo/gerbil-simsub, and
+    /// the bandwidth is that of most nodes in the GossipSub tests of libp2p/test-plans. The queues are long,
+    /// because TCP would drop no message.
     fn peer_to_peer_defaults(&self, workload: &str) -> Value {
         let nodes = self.nodes.unwrap_or(100);
         let topology = match nodes > 2 * DIALLED_PEERS {

@@ -1,4 +1,5 @@
-//! The short report of an exploration: how many faults break the protocol, the diagram of the first such run, and the command that repeats it.
+//! The short report of an exploration: how many faults break the protocol, the diagram of the first such run,
+//! and the command that repeats it.
 
 use std::path::Path;
 

@@ -20,7 +20,8 @@ pub(super) enum Omission {
     OtherShards,
     /// Deviations at syncs and writes, in the stored runs of this engine.
     DiskPoints(u32),
-    /// The states of a program's disk that were not picked. Unlike those of a Rust node, they are too many to list.
+    /// The states of a program's disk that were not picked.
+    /// Unlike those of a Rust node, they are too many to list.
     ProgramDiskStates,
     /// A crash of a node that has restarted.
     Recovery,

@@ -26,8 +26,8 @@ pub(super) struct RemainingRuns {
 impl RemainingRuns {
     /// Counts the runs of the first incomplete level.
     ///
-    /// Returns `None` if no more runs are needed, for example because a run has broken the protocol. Also returns `None` if the level turns
-    /// out to be empty, after recording that in `results`.
+    /// Returns `None` if no more runs are needed, for example because a run has broken the protocol.
+    /// Also returns `None` if the level turns out to be empty, after recording that in `results`.
     pub(super) fn count(scope: &ExploreScope<'_>, results: &mut ExploreResults) -> Option<RemainingRuns> {
         let is_needed = scope.shard.is_none() && !results.is_finished() && results.vacuous_reason().is_none();
         let (last_deviations, level) = results.0.last_key_value().filter(|_| is_needed)?;
@@ -35,7 +35,8 @@ impl RemainingRuns {
             if level.is_complete() { (last_deviations + 1, false) } else { (*last_deviations, true) };
         let previous_runs = deviations.checked_sub(1).map_or(0, |fewer| results.0[&fewer].runs);
         let started_at = now();
-        // The timeout applies only to a started level. There the time budget has run out, so the output depends on timing anyway.
+        // The timeout applies only to a started level.
+        // There the time budget has run out, so the output depends on timing anyway.
         let should_continue =
             || !scope.interrupt.is_set() && (!is_started || now() - started_at < COUNT_TIMEOUT);
         if !should_continue() {

@@ -1,4 +1,5 @@
-//! The result of an exploration as text, JSON or a page. The first run that breaks the protocol is saved, and explained.
+//! The result of an exploration as text, JSON or a page.
+//! The first run that breaks the protocol is saved, and explained.
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -108,13 +109,15 @@ pub(super) fn verdict(scope: &ExploreScope<'_>, results: &ExploreResults) -> Ver
     if is_conclusive { Verdict::Pass } else { Verdict::Unknown }
 }
 
-/// Returns why the exploration proves nothing, if that is so. A single shard may well have no deviation to try, so that is no reason.
+/// Returns why the exploration proves nothing, if that is so.
+/// A single shard may well have no deviation to try, so that is no reason.
 fn inconclusive_reason(scope: &ExploreScope<'_>, results: &ExploreResults) -> Option<VacuousReason> {
     let reason = results.vacuous_reason()?;
     (scope.shard.is_none() || reason == VacuousReason::NothingToJudge).then_some(reason)
 }
 
-/// Returns the error message for when `merge` would have to repeat a run of an external program, which it cannot start.
+/// Returns the error message for when `merge` would have to repeat a run of an external program, which it
+/// cannot start.
 fn missing_program_error(scope: &ExploreScope<'_>) -> String {
     let arguments = tested_program::program_arguments(scope.loaded);
     format!(
@@ -235,7 +238,8 @@ pub(super) fn format_conclusion(
     }
 }
 
-/// Writes the rows that say what was explored: the kinds, times and nodes of deviations, and the time to settle.
+/// Writes the rows that say what was explored: the kinds, times and nodes of deviations, and the time to
+/// settle.
 fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
     let ExploreScope { base, bounds, .. } = scope;
     let kinds: Vec<&str> = bounds.kinds.iter().map(|kind| kind.name()).collect();

@@ -1,4 +1,5 @@
-//! `explore --seeds`: explores a scenario with many seeds, and counts how many deviations break the protocol for each.
+//! `explore --seeds`: explores a scenario with many seeds, and counts how many deviations break the protocol
+//! for each.
 //!
 //! An exploration does not vary the random numbers that nodes draw, so its result only holds for one seed.
 
@@ -108,7 +109,8 @@ pub(super) fn explore_seeds(
         max_deviations: bounds.most,
         ..SeedCounts::default()
     };
-    // An exploration can take very long, so `--for` ends those that have begun. After the first of them only failures are counted.
+    // An exploration can take very long, so `--for` ends those that have begun.
+    // After the first of them only failures are counted.
     let (mut has_gap, mut counted_end) = (false, seeds.start);
     let is_failure = |(_, result): &(u64, SeedResult)| matches!(result, SeedResult::FewestDeviations(_));
     let on_result = |seed_result: (u64, SeedResult)| {

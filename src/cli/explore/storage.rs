@@ -1,7 +1,8 @@
 //! Stores the results of an exploration in a folder, and merges its shards.
 //!
-//! The folder has the format of a sweep that varies the number of deviations. The runs with the same number of deviations are divided
-//! into numbered parts. Where a sweep has one line per seed, this folder has one line per part.
+//! The folder has the format of a sweep that varies the number of deviations. The runs with the same number
+//! of deviations are divided into numbered parts. Where a sweep has one line per seed, this folder has one
+//! line per part.
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -67,7 +68,8 @@ pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>)
 pub(super) struct StoredPart {
     part: u64,
     line: String,
-    /// The results of the part's runs. `None` if they were skipped, because a run with fewer deviations already breaks the protocol.
+    /// The results of the part's runs.
+    /// `None` if they were skipped, because a run with fewer deviations already breaks the protocol.
     runs: Option<Part>,
 }
 

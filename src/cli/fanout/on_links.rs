@@ -1,4 +1,5 @@
-//! `fanout --topology`: the fanout needed if nodes contact only their neighbours. No exact calculation exists, so it is simulated.
+//! `fanout --topology`: the fanout needed if nodes contact only their neighbours.
+//! No exact calculation exists, so it is simulated.
 
 use serde::Serialize;
 
@@ -30,7 +31,8 @@ struct TopologyFanoutReport {
     push_once: SampledFanouts,
 }
 
-/// The smallest fanouts that reach a given node (`per_node`) and all nodes (`atomic`) often enough, with the results measured at them.
+/// The smallest fanouts that reach a given node (`per_node`) and all nodes (`atomic`) often enough, with the
+/// results measured at them.
 #[derive(Debug, Default, Serialize)]
 struct SampledFanouts {
     min_fanout_per_node: Option<u64>,
@@ -63,7 +65,8 @@ pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> CliResult {
     Ok(0)
 }
 
-/// Simulates increasing fanouts, and returns the smallest ones that reach a given node, and all nodes, with the target probability.
+/// Simulates increasing fanouts, and returns the smallest ones that reach a given node, and all nodes, with
+/// the target probability.
 fn search_fanouts(
     args: &Args,
     mode: Mode,

@@ -1,7 +1,8 @@
 //! A small HTTP server for one user on the same machine. It knows nothing about scenarios.
 //!
-//! Each connection has one request, whose body needs a `Content-Length`. The `Host` header must name this machine, to prevent DNS rebinding.
-//! A random token in the URL keeps out other users of the machine and other pages in the browser.
+//! Each connection has one request, whose body needs a `Content-Length`. The `Host` header must name this
+//! machine, to prevent DNS rebinding. A random token in the URL keeps out other users of the machine and
+//! other pages in the browser.
 
 use std::io::{self, BufRead, BufReader, Read, Write as _};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
@@ -12,7 +13,8 @@ use rumormill_core::internal::with_shown_labels;
 
 use crate::campaign::progress::now;
 
-/// Maximum size of the request line and the headers, in bytes. It is generous, because browsers send the cookies of all local servers.
+/// Maximum size of the request line and the headers, in bytes.
+/// It is generous, because browsers send the cookies of all local servers.
 const MAX_HEAD_BYTES: u64 = 32 << 10;
 /// Maximum size of a request's body, in bytes.
 const MAX_BODY_BYTES: usize = 1 << 20;
@@ -66,7 +68,8 @@ impl Server {
         format!("http://{}/{}/", self.host, self.token)
     }
 
-    /// Answers requests until the process ends. Each connection has a thread, so that idle ones cannot block the others.
+    /// Answers requests until the process ends.
+    /// Each connection has a thread, so that idle ones cannot block the others.
     pub(super) fn serve(&self, handler: &Handler<'_>) {
         // The reference count serves as a semaphore: each open connection holds a clone.
         let connections = Arc::new(());
@@ -91,7 +94,8 @@ impl Server {
         stream.set_write_timeout(Some(TIMEOUT))?;
         stream.set_nodelay(true)?;
         let mut reader = BufReader::new(DeadlineReader { stream, deadline: now() + TIMEOUT });
-        // Do not answer an idle (preconnected) socket: the browser would take the answer for the response to its next request.
+        // Do not answer an idle (preconnected) socket: the browser would take the answer for the response to
+        // its next request.
         if reader.fill_buf()?.is_empty() {
             return Ok(());
         }
@@ -126,7 +130,8 @@ impl Server {
     /// Returns the path after the token, if the request is allowed.
     fn authorize<'a>(&self, head: &'a Head) -> Option<&'a str> {
         let (token, path) = head.target.strip_prefix('/')?.split_once('/')?;
-        // Requests other than GET need the header `X-Token`. Pages of other origins cannot send it, since no response has CORS headers.
+        // Requests other than GET need the header `X-Token`.
+        // Pages of other origins cannot send it, since no response has CORS headers.
         let has_token_header = matches!(head.values("x-token")[..], [token] if self.is_token(token));
         let has_right_host = matches!(head.values("host")[..], [host] if is_loopback(host));
         (has_right_host && self.is_token(token) && (head.method == "GET" || has_token_header)).then_some(path)

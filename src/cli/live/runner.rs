@@ -1,4 +1,5 @@
-//! Runs the scenarios of a live page, one at a time. A run is cancelled when a newer one is requested, or when it takes too long.
+//! Runs the scenarios of a live page, one at a time.
+//! A run is cancelled when a newer one is requested, or when it takes too long.
 //!
 //! All runs use the same thread, because a traced process belongs to the thread that traces it.
 
@@ -95,7 +96,8 @@ impl Runner {
 }
 
 impl Job {
-    /// The first job sets `grace`, the age from which a value counts as old. With an age of its own, a slow run would look healthy.
+    /// The first job sets `grace`, the age from which a value counts as old.
+    /// With an age of its own, a slow run would look healthy.
     fn run(
         &self,
         settings: &Settings,
@@ -121,7 +123,8 @@ impl Job {
             let mut observer =
                 CancellableRecorder { recorder, event_count: 0, check_cancelled: &check_cancelled };
             let summary = run_with_stories(settings.subject.protocol, scenario, Some(&mut observer));
-            // A cancellation unwinds, which the simulator takes for a node's panic and returns normally. So check again.
+            // A cancellation unwinds, which the simulator takes for a node's panic and returns normally.
+            // So check again.
             check_cancelled()?;
             if let Some(failure) = resource_failure() {
                 return Err(failure.text);
@@ -144,7 +147,8 @@ impl Job {
     }
 }
 
-/// A recorder that aborts the run by unwinding once `check_cancelled` fails, so that the simulator needs no check of its own.
+/// A recorder that aborts the run by unwinding once `check_cancelled` fails, so that the simulator needs no
+/// check of its own.
 struct CancellableRecorder<'a> {
     recorder: Recorder,
     event_count: u64,

@@ -1,4 +1,5 @@
-//! The scenario settings that the user can change on a live page. Each has a slider with fixed steps; other keys and values are rejected.
+//! The scenario settings that the user can change on a live page.
+//! Each has a slider with fixed steps; other keys and values are rejected.
 
 use std::collections::BTreeMap;
 
@@ -92,12 +93,14 @@ impl Settings {
         })
     }
 
-    /// Returns what the page needs to save a scenario: a file name, the file's text, and the command that runs the file.
+    /// Returns what the page needs to save a scenario: a file name, the file's text, and the command that
+    /// runs the file.
     pub(super) fn to_download(&self, scenario: &Scenario) -> Json {
         let about = format!("Saved from the live page of {}.", scenario.name);
         let document = to_document_without_expect(&Scenario { about, ..scenario.clone() });
         let text = format_with_program(&document.root().json(), self.subject);
-        // Browsers rename a download if its name is taken, and the command would then run the older file. The hash keeps names distinct.
+        // Browsers rename a download if its name is taken, and the command would then run the older file.
+        // The hash keeps names distinct.
         let name = format!("{}-{:06x}.json", sanitize_file_name(&scenario.name), hash_of(&text) >> 40);
         let name = name.trim_start_matches('-');
         json!({ "name": name, "text": text, "command": run_command(self.subject.protocol, scenario, &shell_word(name)) })
@@ -193,7 +196,8 @@ fn duration_steps(initial: Span) -> Steps {
     (steps_ns.iter().map(format_exactly).collect(), format_exactly(&initial.as_nanos()))
 }
 
-/// Returns the numbers from `min` to `max` in the series 1, 2, ... 9, 10, 12, 15, 20, 25, 30, 40, 50, 60, 80, 100, 120, ...
+/// Returns the numbers from `min` to `max` in the series 1, 2, ... 9, 10, 12, 15, 20, 25, 30, 40, 50, 60, 80,
+/// 100, 120, ...
 fn round_numbers(min: u64, max: u64) -> Vec<u64> {
     let mut numbers: Vec<u64> = (1..10).collect();
     for power in 0..14 {

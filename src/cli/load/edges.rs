@@ -1,4 +1,5 @@
-//! Replaces the name of a file in the key `edges` by the graph in it, so that saved scenarios and stored sweeps do not need the file.
+//! Replaces the name of a file in the key `edges` by the graph in it, so that saved scenarios and stored
+//! sweeps do not need the file.
 
 use rumormill_core::internal::with_value;
 use serde::{Deserialize, Deserializer};
@@ -25,8 +26,8 @@ fn deserialize_column<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Late
     Ok(Option::deserialize(deserializer)?.map_or(LatencyColumn::None, LatencyColumn::Named))
 }
 
-/// If `edges` names a file, sets `edges`, `nodes` and `names` from it. `source_of` says where the value of a key was written.
-/// Returns a note if it has guessed which column has the latencies.
+/// If `edges` names a file, sets `edges`, `nodes` and `names` from it. `source_of` says where the value of a
+/// key was written. Returns a note if it has guessed which column has the latencies.
 pub(super) fn inline_graph(
     scenario_name: &str,
     source_of: &dyn Fn(&str) -> Source,

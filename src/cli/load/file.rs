@@ -11,8 +11,8 @@ pub(super) const MAX_SCENARIO_BYTES: u64 = 256 << 20;
 
 /// Reads a file of at most [`MAX_SCENARIO_BYTES`].
 pub(in crate::cli) fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
-    // Refuse a named pipe, because opening it blocks until it has a writer. The pipe of `<(...)` passes: on Linux it has no
-    // canonical path, and on macOS one in /dev/fd.
+    // Refuse a named pipe, because opening it blocks until it has a writer.
+    // The pipe of `<(...)` passes: on Linux it has no canonical path, and on macOS one in /dev/fd.
     if path.canonicalize().is_ok_and(|path| is_pipe(&path) && !path.starts_with("/dev/fd")) {
         let text = format!("{name}: this is a named pipe; give a file, or use <(COMMAND)");
         return Err(Failure { exit: Exit::Io, text });

@@ -1,7 +1,8 @@
 //! Reads a file that a key of the scenario names, and decides how much of it may be shown.
 //!
-//! A scenario may come from a stranger, and nearly any text is a valid list of names. So the words in a file outside the scenario's
-//! folder are never quoted in an error, and become part of the scenario only if the command line names that file.
+//! A scenario may come from a stranger, and nearly any text is a valid list of names. So the words in a file
+//! outside the scenario's folder are never quoted in an error, and become part of the scenario only if the
+//! command line names that file.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -32,7 +33,8 @@ pub(super) struct NamedFile {
 }
 
 impl NamedFile {
-    /// Reads a file. Its path is relative to the scenario's folder; if nothing is there, that of an option to the current folder.
+    /// Reads a file. Its path is relative to the scenario's folder; if nothing is there, that of an option to
+    /// the current folder.
     pub(super) fn read(scenario_name: &str, file: &str, source: Source) -> Result<NamedFile, Failure> {
         let folder = scenario_folder(&to_path(scenario_name));
         let mut path = folder.clone().unwrap_or_default().join(file);
@@ -99,7 +101,8 @@ impl NamedFile {
     }
 }
 
-/// Prints a note, unless it was printed before. A sweep that varies a file reads it again for each point of its grid.
+/// Prints a note, unless it was printed before.
+/// A sweep that varies a file reads it again for each point of its grid.
 pub(super) fn print_once(note: String) {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     if PRINTED.lock().unwrap_or_else(PoisonError::into_inner).insert(note.clone()) {
@@ -107,7 +110,8 @@ pub(super) fn print_once(note: String) {
     }
 }
 
-/// Returns the folder of a scenario file, or the current folder if the scenario is in no file. A scenario from a pipe has no folder.
+/// Returns the folder of a scenario file, or the current folder if the scenario is in no file.
+/// A scenario from a pipe has no folder.
 fn scenario_folder(scenario: &Path) -> Option<PathBuf> {
     if scenario.is_file() {
         return scenario.parent().map(Path::to_owned);

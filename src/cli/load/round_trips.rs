@@ -1,5 +1,5 @@
-//! Replaces the name of a file in the key `regions.round_trips` by the times between the scenario's regions, so that saved scenarios
-//! and stored sweeps do not need the file.
+//! Replaces the name of a file in the key `regions.round_trips` by the times between the scenario's regions,
+//! so that saved scenarios and stored sweeps do not need the file.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,8 @@ const KEY: &str = "regions.round_trips";
 /// Maximum number of regions whose times come from a file. The scenario gets a time for each pair of them.
 const MAX_REGIONS: usize = 500;
 
-/// If `regions.round_trips` names a file, sets that key from it. Without `regions.nodes`, divides the nodes among the places.
+/// If `regions.round_trips` names a file, sets that key from it.
+/// Without `regions.nodes`, divides the nodes among the places.
 pub(super) fn inline_matrix(
     scenario_name: &str,
     source_of: &dyn Fn(&str) -> Source,
@@ -42,7 +43,8 @@ pub(super) fn inline_matrix(
     Ok(())
 }
 
-/// Prints a note if an option has no effect because the scenario has measured times already, as a saved or varied one has.
+/// Prints a note if an option has no effect because the scenario has measured times already, as a saved or
+/// varied one has.
 pub(super) fn note_ineffective(document: &Document, assignment: &str) {
     let key = assignment.split('=').next().unwrap_or_default();
     let rows = regions_in(document, KEY);
@@ -84,7 +86,8 @@ fn divide_nodes(file: &NamedFile, matrix: &Matrix, document: &mut Document) -> R
     Ok(())
 }
 
-/// Divides nodes into `part_count` ranges such as "n0..n16". If the sizes differ, the first ranges have one node more.
+/// Divides nodes into `part_count` ranges such as "n0..n16".
+/// If the sizes differ, the first ranges have one node more.
 pub(in crate::cli) fn equal_ranges(node_count: u32, part_count: u32) -> impl Iterator<Item = String> {
     let start = move |part: u32| part * (node_count / part_count) + part.min(node_count % part_count);
     (0..part_count).map(move |part| match (start(part), start(part + 1) - 1) {
@@ -93,7 +96,8 @@ pub(in crate::cli) fn equal_ranges(node_count: u32, part_count: u32) -> impl Ite
     })
 }
 
-/// Returns the measured times between the regions. Each region is at the place that `places` gives it, or else at that of its own name.
+/// Returns the measured times between the regions.
+/// Each region is at the place that `places` gives it, or else at that of its own name.
 fn look_up<'a>(
     matrix: &Matrix,
     document: &'a Document,

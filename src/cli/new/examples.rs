@@ -1,5 +1,6 @@
-//! Writes the examples that the manual runs, for users who have the program but not its repository. Each file has the same path as in
-//! the repository, so the commands of the manual work unchanged. Examples in Rust are left out, because they need the library.
+//! Writes the examples that the manual runs, for users who have the program but not its repository. Each file
+//! has the same path as in the repository, so the commands of the manual work unchanged. Examples in Rust are
+//! left out, because they need the library.
 
 use std::path::Path;
 

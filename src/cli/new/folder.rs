@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use crate::cli::{Exit, Failure};
 
-/// Creates a folder that must not exist yet, and these files, whose paths are below it. Scripts become executable.
+/// Creates a folder that must not exist yet, and these files, whose paths are below it.
+/// Scripts become executable.
 pub(super) fn write_new_folder(
     folder: &Path,
     files: impl Iterator<Item = (PathBuf, impl AsRef<str>)>,

@@ -1,4 +1,5 @@
-//! Finds the source of the library that this program was built from, so that a new crate can depend on the same version.
+//! Finds the source of the library that this program was built from, so that a new crate can depend on the
+//! same version.
 
 use std::path::{Path, PathBuf};
 
@@ -49,7 +50,8 @@ impl LibrarySource {
         }
     }
 
-    /// Replaces the source of each package of rumormill in a manifest of the template, where it is a path into [`EXPECTED_CHECKOUT`].
+    /// Replaces the source of each package of rumormill in a manifest of the template, where it is a path
+    /// into [`EXPECTED_CHECKOUT`].
     pub(super) fn fill_in(&self, manifest: &str) -> String {
         let mut manifest = manifest.to_owned();
         for folder in PACKAGE_FOLDERS {
@@ -94,8 +96,8 @@ impl LibrarySource {
     }
 }
 
-/// Returns the repository of a checkout in Cargo's cache. Its path there is `git/checkouts/NAME-HASH/COMMIT`, and `git/db/NAME-HASH`
-/// holds the repository.
+/// Returns the repository of a checkout in Cargo's cache.
+/// Its path there is `git/checkouts/NAME-HASH/COMMIT`, and `git/db/NAME-HASH` holds the repository.
 fn git_source(checkout: &Path) -> Option<LibrarySource> {
     let (commit, repository) = (checkout.file_name()?.to_str()?, checkout.parent()?);
     let database = repository.parent()?.with_file_name("db").join(repository.file_name()?);

@@ -1,4 +1,5 @@
-//! Creates a Rust crate with a node to start from. The files come from `template/`, with the given name filled in.
+//! Creates a Rust crate with a node to start from.
+//! The files come from `template/`, with the given name filled in.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -17,7 +18,8 @@ macro_rules! template {
 
 /// The path and the text of each file that all examples share. In the template the crate is called my-node.
 const SHARED_FILES: &[(&str, &str)] = template![
-    // Cargo leaves out folders with a Cargo.toml when it packages a crate, so these files have other names in the template.
+    // Cargo leaves out folders with a Cargo.toml when it packages a crate, so these files have other names in
+    // the template.
     "Cargo.toml" from "manifest.toml",
     "tool/Cargo.toml" from "tool/manifest.toml",
     "src/main.rs" from "src/main.rs",
@@ -61,7 +63,8 @@ impl Example {
     }
 }
 
-/// Names that the crate cannot have: keywords, crates of the standard library, and dependencies of the template.
+/// Names that the crate cannot have: keywords, crates of the standard library, and dependencies of the
+/// template.
 #[rustfmt::skip]
 const RESERVED_NAMES: [&str; 48] = [
     "alloc", "as", "async", "await", "break", "const", "continue", "core", "crate", "dyn", "else", "enum",
@@ -71,7 +74,8 @@ const RESERVED_NAMES: [&str; 48] = [
     "rumormill-core", "rumormill-linux", "rumormill-node",
 ];
 
-/// Creates the crate in a new folder, after which it is named. Returns what the user must do before it builds, if anything.
+/// Creates the crate in a new folder, after which it is named.
+/// Returns what the user must do before it builds, if anything.
 pub(super) fn write(
     protocols: &Protocols,
     folder: &Path,
@@ -99,15 +103,17 @@ pub(super) fn write(
     Ok(source.advice(folder))
 }
 
-/// Runs rustfmt if it is installed, as `cargo new` does: the crate's name changes the lengths of lines and the order of imports.
+/// Runs rustfmt if it is installed, as `cargo new` does: the crate's name changes the lengths of lines and
+/// the order of imports.
 fn format_sources(folder: &Path) {
     let mut rustfmt = Command::new("rustfmt");
     rustfmt.current_dir(folder).args(["src/lib.rs", "src/main.rs", "tests/node.rs"]);
     _ = rustfmt.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
 }
 
-/// Renames `MyNode` after the crate, such as `FooBar` for `foo-bar`, because tests derive the protocol's name from the type's name.
-/// If no type name yields the crate's name, or the type name is taken, makes the tests set the protocol's name explicitly.
+/// Renames `MyNode` after the crate, such as `FooBar` for `foo-bar`, because tests derive the protocol's name
+/// from the type's name. If no type name yields the crate's name, or the type name is taken, makes the tests
+/// set the protocol's name explicitly.
 fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     let capitalize = |part: &str| part[..1].to_uppercase() + &part[1..];
     let type_name: String = name.split(['-', '_']).filter(|part| !part.is_empty()).map(capitalize).collect();

@@ -16,7 +16,8 @@ macro_rules! files {
 
 const FILES: [(&str, &str); 2] = files!["rumormill.toml", "server.py"];
 
-/// Writes the files into a new folder, or else into the working directory. Returns the next steps for the user.
+/// Writes the files into a new folder, or else into the working directory.
+/// Returns the next steps for the user.
 pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
     let (folder, schema) = (folder.filter(|name| !["", "."].contains(name)), schema());
     let files = FILES.into_iter().chain([("rumormill.schema.json", schema.as_str())]);

@@ -106,8 +106,8 @@ impl DiskArgs {
 }
 
 impl ExternalProgramArgs {
-    /// Returns the options as a saved failure has them, or `None` without a disk. `--client` implies `--disk`. A system file has its own
-    /// settings, so only options that change them are kept.
+    /// Returns the options as a saved failure has them, or `None` without a disk. `--client` implies
+    /// `--disk`. A system file has its own settings, so only options that change them are kept.
     pub(super) fn to_saved_disk(&self, deployment: Option<&Deployment>) -> Option<SavedDisk> {
         let DiskArgs { disk, disk_size, disk_from, grace, .. } = &self.disk;
         let implied = deployment.map(|deployment| deployment.disk.unwrap_or(DiskModel::Ordered));

@@ -1,4 +1,5 @@
-//! The options `--clean-env` and `--env`, which choose the environment variables of a program in virtual time.
+//! The options `--clean-env` and `--env`, which choose the environment variables of a program in virtual
+//! time.
 
 use std::fs::Metadata;
 use std::path::Path;
@@ -20,12 +21,12 @@ const MAX_SCRIPT_BYTES: u64 = 1 << 20;
 // A doc comment here would become the text of a command.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(super) struct EnvironmentArgs {
-    /// Give the program only PATH, HOME and the variables of --env, so that a failure repeats in every shell. Without it, unrelated
-    /// variables change the runs of programs in Go. This needs --virtual.
+    /// Give the program only PATH, HOME and the variables of --env, so that a failure repeats in every shell.
+    /// Without it, unrelated variables change the runs of programs in Go. This needs --virtual.
     #[arg(long, requires = "in_virtual_time", help_heading = PROGRAM)]
     pub(super) clean_env: bool,
-    /// Give the program an environment variable: NAME passes yours on, and NAME=VALUE sets one. A saved failure keeps what you write
-    /// here. This can be repeated, and needs --virtual.
+    /// Give the program an environment variable: NAME passes yours on, and NAME=VALUE sets one.
+    /// A saved failure keeps what you write here. This can be repeated, and needs --virtual.
     #[arg(long, value_name = "NAME[=VALUE]", value_parser = parse_variable, requires = "in_virtual_time", help_heading = PROGRAM)]
     pub(super) env: Vec<String>,
 }
@@ -58,7 +59,8 @@ fn mentioned_words(command: &str, folder: &Path) -> Vec<String> {
 
 /// Returns the variables that the options choose. Fails if a variable to pass on is not set.
 ///
-/// Servers and clients always have a clean environment, with the variables that their commands and scripts mention.
+/// Servers and clients always have a clean environment, with the variables that their commands and scripts
+/// mention.
 #[cfg(unix)]
 pub(super) fn choose_variables(
     options: &SavedProgram,

@@ -1,6 +1,8 @@
-//! The options that a saved failure supplies where the command line is silent, and those that it can only ask for.
+//! The options that a saved failure supplies where the command line is silent, and those that it can only ask
+//! for.
 //!
-//! A scenario file starts no program. So it supplies only settings of the simulated machine, and no variable, which could name one.
+//! A scenario file starts no program.
+//! So it supplies only settings of the simulated machine, and no variable, which could name one.
 
 use std::path::Path;
 
@@ -33,8 +35,8 @@ impl SavedSettings {
     }
 }
 
-/// Returns whether a folder exists strictly below the working directory, after links are resolved. A file from
-/// someone else must not copy others to a node.
+/// Returns whether a folder exists strictly below the working directory, after links are resolved.
+/// A file from someone else must not copy others to a node.
 fn is_below_working_directory(path: &Path) -> bool {
     let (Ok(folder), Ok(here)) = (path.canonicalize(), Path::new(".").canonicalize()) else { return false };
     folder.is_dir() && folder != here && folder.starts_with(here)
@@ -59,7 +61,8 @@ impl ExternalProgramArgs {
     }
 }
 
-/// Returns the options of a saved run about which neither the `given` ones nor the system file say anything now, as words of a command line.
+/// Returns the options of a saved run about which neither the `given` ones nor the system file say anything
+/// now, as words of a command line.
 ///
 /// Variables have only their names, because an old file may have a secret.
 pub(in crate::cli) fn list_missing_options(
@@ -87,8 +90,8 @@ pub(in crate::cli) fn list_missing_options(
     words
 }
 
-/// Returns the saved options without the values of variables that may be secrets: all but those that the `given`
-/// options set openly.
+/// Returns the saved options without the values of variables that may be secrets: all but those that the
+/// `given` options set openly.
 pub(in crate::cli) fn without_unknown_values(saved: &SavedProgram, given: &SavedProgram) -> SavedProgram {
     let mut saved = saved.clone();
     for variable in &mut saved.env {

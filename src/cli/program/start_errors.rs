@@ -35,7 +35,8 @@ pub(super) fn start_failure(syntax: ProgramSyntax, path: &Path, error: StartErro
     let failure = |exit, reason| Failure { exit, text: format!("{option}{} {reason}", path.display()) };
     match error {
         StartError::NotStarted(error) => spawn_failure(syntax, path, &error),
-        // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
+        // A program that exits at startup is a failing node, not a usage error.
+        // Runs in real time treat it in the same way.
         StartError::Exited(reason, _) => {
             let advice = advise_on_bin(syntax, path)
                 .map(|advice| format!("\n  help: it ran as a shell script{advice}"));
@@ -48,7 +49,8 @@ pub(super) fn start_failure(syntax: ProgramSyntax, path: &Path, error: StartErro
     }
 }
 
-/// Returns an error if `path` names a folder, or a script whose shebang line ends with CRLF. `option` is its origin, with the value.
+/// Returns an error if `path` names a folder, or a script whose shebang line ends with CRLF.
+/// `option` is its origin, with the value.
 pub(super) fn check_program(option: &str, path: &Path) -> Result<(), Failure> {
     find_program_problem(path).map_or(Ok(()), |text| Err(Failure::usage(format!("{option}: {text}"))))
 }

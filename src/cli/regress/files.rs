@@ -14,7 +14,8 @@ pub(super) struct FoundFile {
     pub(super) error: Option<Failure>,
 }
 
-/// Returns each file once: those that are named, and the `*.json` in folders and below, by name. Hidden entries of folders are skipped.
+/// Returns each file once: those that are named, and the `*.json` in folders and below, by name.
+/// Hidden entries of folders are skipped.
 pub(super) fn find(names: &[String]) -> Vec<FoundFile> {
     let mut search = Search::default();
     for name in names {
@@ -51,7 +52,8 @@ impl Search {
         self.found.push(FoundFile { name: from_os(path.as_os_str()), error: Some(error) });
     }
 
-    /// Returns whether the folder has a file or an error. `visited` has the folders so far, because symbolic links may form a cycle.
+    /// Returns whether the folder has a file or an error.
+    /// `visited` has the folders so far, because symbolic links may form a cycle.
     fn add_folder(&mut self, folder: &Path, visited: &mut BTreeSet<PathBuf>) -> bool {
         if !visited.insert(canonical(folder)) {
             return false;

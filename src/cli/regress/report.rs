@@ -20,7 +20,8 @@ fn count(results: &[FileResult], outcome: Outcome) -> usize {
     results.iter().filter(|result| result.case.outcome == outcome).count()
 }
 
-/// Returns the exit code of the first failure, or else of the first error, or else of the first unknown verdict, or else 0.
+/// Returns the exit code of the first failure, or else of the first error, or else of the first unknown
+/// verdict, or else 0.
 pub(super) fn exit_code(results: &[FileResult]) -> u8 {
     let find = |outcome| results.iter().find(|result| result.case.outcome == outcome);
     let worst = [Outcome::Fail, Outcome::Error, Outcome::Unknown].into_iter().find_map(find);

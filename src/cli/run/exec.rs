@@ -1,4 +1,5 @@
-//! `run --exec`: repeats a run up to a moment, runs a command on a node, and prints the command's output in place of a report.
+//! `run --exec`: repeats a run up to a moment, runs a command on a node, and prints the command's output in
+//! place of a report.
 
 use std::io::Write;
 

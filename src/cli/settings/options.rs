@@ -12,7 +12,8 @@ pub(in crate::cli) struct ScenarioArgs {
     /// checked. `list` shows all workloads. You need none with a system file or --protocol.
     #[arg(short, long, value_name = "NAME")]
     pub(in crate::cli) workload: Option<String>,
-    /// The protocol to test, such as gossip or gossip:fanout=3 (default: your own node, or else the first one of the workload).
+    /// The protocol to test, such as gossip or gossip:fanout=3 (default: your own node, or else the first one
+    /// of the workload).
     #[arg(short, long, value_name = "NAME")]
     pub(in crate::cli) protocol: Option<String>,
     #[command(flatten)]
@@ -31,14 +32,16 @@ pub(in crate::cli) struct NetworkArgs {
     /// Number of nodes (default: 5; with --server 3; with only --client 1).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub(in crate::cli) node_count: Option<u32>,
-    /// Mean latency between nodes: 100 or 100ms. The default is 0. With --server it is 1, and applies to clients, too.
+    /// Mean latency between nodes: 100 or 100ms. The default is 0.
+    /// With --server it is 1, and applies to clients, too.
     #[arg(long, value_name = "TIME", value_parser = load::parse_millis, allow_hyphen_values = true)]
     pub(in crate::cli) latency: Option<f64>,
-    /// Distribution of the latency: constant (the default), uniform (from 0 to twice the mean) or exponential.
+    /// Distribution of the latency: constant (the default), uniform (from 0 to twice the mean) or
+    /// exponential.
     #[arg(long, value_enum, hide_possible_values = true)]
     pub(in crate::cli) latency_dist: Option<Distribution>,
-    /// Topology that defines each node's neighbours: line, grid (the default), tree, tree2, tree3, tree4, ring or total, or an object as in
-    /// scenario files, such as {"random-regular": 8}.
+    /// Topology that defines each node's neighbours: line, grid (the default), tree, tree2, tree3, tree4,
+    /// ring or total, or an object as in scenario files, such as {"random-regular": 8}.
     #[arg(long, value_name = "SHAPE")]
     pub(in crate::cli) topology: Option<String>,
     /// Probability that a message between nodes is lost (default: 0).
@@ -47,9 +50,10 @@ pub(in crate::cli) struct NetworkArgs {
     /// Probability that a message between nodes arrives twice (default: 0).
     #[arg(long, value_name = "CHANCE", value_parser = load::parse_number, allow_hyphen_values = true)]
     pub(in crate::cli) duplicate: Option<f64>,
-    /// How messages and requests are scheduled. "maelstrom": as in Maelstrom, a node receives one message after the other, and a
-    /// client sends a request only after its last one has ended. "ideal": every message arrives, and every request is sent, at the
-    /// time drawn from the seed, even if the client is still waiting. Default: maelstrom with --bin, else ideal
+    /// How messages and requests are scheduled. "maelstrom": as in Maelstrom, a node receives one message
+    /// after the other, and a client sends a request only after its last one has ended. "ideal": every
+    /// message arrives, and every request is sent, at the time drawn from the seed, even if the client is
+    /// still waiting. Default: maelstrom with --bin, else ideal
     #[arg(long, value_enum, hide_possible_values = true)]
     pub(in crate::cli) profile: Option<ProfileName>,
 }
@@ -57,7 +61,8 @@ pub(in crate::cli) struct NetworkArgs {
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Clients")]
 pub(in crate::cli) struct ClientArgs {
-    /// Maximum number of requests per second from all clients together; 0 for none (default: 5). The report shows the rate that was reached.
+    /// Maximum number of requests per second from all clients together; 0 for none (default: 5).
+    /// The report shows the rate that was reached.
     #[arg(long, value_name = "HZ", value_parser = load::parse_number, allow_hyphen_values = true)]
     pub(in crate::cli) rate: Option<f64>,
     /// How long clients send requests: 20 or 20s. The default is 60s, or what the system file says.
@@ -85,8 +90,8 @@ pub(in crate::cli) struct ClientArgs {
     /// times --latency, and at least 1s. For the workload `command`, it is --time-limit plus a minute.
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
     pub(in crate::cli) timeout: Option<f64>,
-    /// Which client sends the next request: in-turn, rotating (as in recent versions of Maelstrom) or random (as in Maelstrom of
-    /// 2021). Default: rotating in the profile maelstrom, else in-turn
+    /// Which client sends the next request: in-turn, rotating (as in recent versions of Maelstrom) or random
+    /// (as in Maelstrom of 2021). Default: rotating in the profile maelstrom, else in-turn
     #[arg(long, value_enum, hide_possible_values = true)]
     pub(in crate::cli) workers: Option<Workers>,
 }
@@ -94,18 +99,20 @@ pub(in crate::cli) struct ClientArgs {
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Faults")]
 pub(in crate::cli) struct FaultArgs {
-    /// Kinds of random faults, such as swarm or partition,crash. They are partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk;
-    /// crash-all, kill-all (all nodes at once); slow-sync, crash-in-sync, kill-in-sync; stall (threads, to find races), crash-in-stall,
-    /// kill-in-stall; pause-clients; action; reset, split (TCP); stop (SIGTERM); one-client; long-outage; clock-step;
-    /// full-disk; lookups, new-address (DNS); silent-drop; kill-child; or all that apply. A minus leaves a kind out: all,-clock-step.
-    /// With swarm, each seed draws its own kinds and rates. With reactive, faults
+    /// Kinds of random faults, such as swarm or partition,crash. They are partition, kill, pause, crash,
+    /// wipe, flaky, slow, skew, churn, disk; crash-all, kill-all (all nodes at once); slow-sync,
+    /// crash-in-sync, kill-in-sync; stall (threads, to find races), crash-in-stall, kill-in-stall;
+    /// pause-clients; action; reset, split (TCP); stop (SIGTERM); one-client; long-outage; clock-step;
+    /// full-disk; lookups, new-address (DNS); silent-drop; kill-child; or all that apply. A minus leaves a
+    /// kind out: all,-clock-step. With swarm, each seed draws its own kinds and rates. With reactive, faults
     /// respond to what the nodes do, as in `hunt`.
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     pub(in crate::cli) nemesis: Vec<String>,
     /// Mean time until a fault begins, and mean time until it ends: 10 or 10s (default: 10s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
     pub(in crate::cli) nemesis_interval: Option<f64>,
-    /// Time with requests before the first fault (default: none; with --disk or --server a quarter of --time-limit, at most 5s).
+    /// Time with requests before the first fault (default: none; with --disk or --server a quarter of
+    /// --time-limit, at most 5s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true, requires = "nemesis")]
     pub(in crate::cli) nemesis_delay: Option<f64>,
 }
@@ -149,7 +156,8 @@ pub(in crate::cli) enum ProfileName {
 pub(in crate::cli) enum Workers {
     /// The clients send requests in turn.
     InTurn,
-    /// The clients send requests in turn, the first client twice per round, as in recent versions of Maelstrom.
+    /// The clients send requests in turn, the first client twice per round, as in recent versions of
+    /// Maelstrom.
     Rotating,
     /// A random client sends the next request, as in Maelstrom of 2021.
     Random,

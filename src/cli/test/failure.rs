@@ -1,4 +1,5 @@
-//! What `test` does with a run in virtual time that does not pass: saves it, checks that it repeats, shrinks it, and explains it.
+//! What `test` does with a run in virtual time that does not pass: saves it, checks that it repeats, shrinks
+//! it, and explains it.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -77,7 +78,8 @@ impl FollowUp {
 }
 
 impl VirtualTest<'_> {
-    /// Takes the steps after a failure, and then prints one short report: of the smallest run with `--shrink`, and else of `report`.
+    /// Takes the steps after a failure, and then prints one short report: of the smallest run with
+    /// `--shrink`, and else of `report`.
     pub(super) fn explain_failure(
         &self,
         failing: &mut FailingRun,
@@ -127,7 +129,8 @@ impl VirtualTest<'_> {
         rows
     }
 
-    /// Takes the steps after a failure that gets a JSON or verbose report, and adds their results to the latter.
+    /// Takes the steps after a failure that gets a JSON or verbose report, and adds their results to the
+    /// latter.
     pub(super) fn follow_up_in_full(
         &self,
         failing: &mut FailingRun,
@@ -153,7 +156,8 @@ impl VirtualTest<'_> {
         Ok(self.finish_search(failing, result, follow_up))
     }
 
-    /// Prints the short report of seeds for which no further run is made: they were interrupted, or none of them failed.
+    /// Prints the short report of seeds for which no further run is made: they were interrupted, or none of
+    /// them failed.
     pub(super) fn report_without_follow_up(
         &self,
         report: &Report<'_>,

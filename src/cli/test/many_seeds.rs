@@ -113,7 +113,8 @@ fn explain_first_failure(
     out: &mut dyn Write,
 ) -> Result<FollowUp, Failure> {
     let ScenarioRun { scenario, summary } = &sorted.first;
-    // Seeds run without observers. One more run gives the diagram, the page and the saved scenario, and shows whether the failure repeats.
+    // Seeds run without observers.
+    // One more run gives the diagram, the page and the saved scenario, and shows whether the failure repeats.
     let (html, is_drawn) = (&test.args.html, !test.args.shrink);
     let page_window = (is_drawn && html.html.is_some()).then_some(Window::ALL);
     let options = RecordOptions { wants_timeline: is_drawn, page_window, ..RecordOptions::default() };
@@ -152,8 +153,8 @@ fn explain_first_failure(
     Ok(follow_up)
 }
 
-/// Prints the result of all seeds without a diagram, and follows up on the first failure. `example` is given for a short report of seeds
-/// that do not all pass.
+/// Prints the result of all seeds without a diagram, and follows up on the first failure.
+/// `example` is given for a short report of seeds that do not all pass.
 fn summarize(
     test: &VirtualTest<'_>,
     seeds: SeedsReport<'_>,
@@ -214,7 +215,8 @@ pub(super) fn add_cases<T>(subject: Subject, suite: &mut Suite) -> impl FnMut(&C
     }
 }
 
-/// Formats the summary of all seeds with all figures, or as the short report of a pass. Returns "" for JSON, and if no seed was run.
+/// Formats the summary of all seeds with all figures, or as the short report of a pass.
+/// Returns "" for JSON, and if no seed was run.
 pub(super) fn format_summary(
     subject: Subject,
     args: &Args,
@@ -233,7 +235,8 @@ pub(super) fn format_summary(
     }
 }
 
-/// Returns what is printed after the follow-up: the JSON, which names its files, or the table that `--figures` adds to a short report.
+/// Returns what is printed after the follow-up: the JSON, which names its files, or the table that
+/// `--figures` adds to a short report.
 pub(super) fn format_ending(
     args: &Args,
     terminal: Terminal,

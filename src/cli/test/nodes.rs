@@ -39,7 +39,8 @@ impl Args {
         })
     }
 
-    /// Returns the real processes. As in Maelstrom, `--node-count` numbers them from `n0`, and the default is `n1` to `n5`.
+    /// Returns the real processes.
+    /// As in Maelstrom, `--node-count` numbers them from `n0`, and the default is `n1` to `n5`.
     #[cfg(unix)]
     pub(super) fn list_nodes(&self) -> Vec<NodeId> {
         match (self.scenario.network.node_count, self.nodes.as_slice()) {

@@ -44,7 +44,8 @@ use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
 use crate::workload::{Problem, Verdict};
 
-/// Maximum total size of a run's values, in bytes. A response to a read holds all of them, and must fit into a line of 4 MiB.
+/// Maximum total size of a run's values, in bytes.
+/// A response to a read holds all of them, and must fit into a line of 4 MiB.
 const MAX_READ_BYTES: usize = 4_000_000;
 
 /// Time for which a write may be lost without `--grace`.
@@ -65,8 +66,8 @@ struct RecordedRun {
     timeline: Timeline,
 }
 
-/// Runs the program in real time. `--seeds` and `--for` run many seeds in parallel and print a summary. Otherwise the seeds run one after the
-/// other, each with its report, until one fails.
+/// Runs the program in real time. `--seeds` and `--for` run many seeds in parallel and print a summary.
+/// Otherwise the seeds run one after the other, each with its report, until one fails.
 pub(super) fn test(
     args: &Args,
     loaded: &LoadedScenario<'_>,
@@ -109,7 +110,8 @@ pub(super) fn test(
     if args.seeds.is_some() || args.stop.duration.is_some() {
         return test.test_many_seeds(seeds, suite, out);
     }
-    // A single seed gives a range of length 1, except `u64::MAX`, whose range is empty because the end saturates.
+    // A single seed gives a range of length 1, except `u64::MAX`, whose range is empty because the end
+    // saturates.
     if seeds.end - seeds.start <= 1 {
         return test.test_one_seed(seeds.start, None, suite, out);
     }
@@ -123,7 +125,8 @@ pub(super) fn test(
 }
 
 impl RealTimeTest<'_> {
-    /// Returns the scenario for a seed, with the program in place of the protocol, and with the names of its nodes.
+    /// Returns the scenario for a seed, with the program in place of the protocol, and with the names of its
+    /// nodes.
     fn scenario(&self, seed: u64) -> Scenario {
         let base = &self.loaded.scenario;
         let path = self.args.program.path();
@@ -134,8 +137,8 @@ impl RealTimeTest<'_> {
         Scenario { name, seed, nodes, absent, protocol, ..base.clone() }
     }
 
-    /// Runs the node processes with one seed, and judges the history. Returns `None` if a signal interrupted the run.
-    /// With a `log_seed`, the logs are marked with that seed.
+    /// Runs the node processes with one seed, and judges the history.
+    /// Returns `None` if a signal interrupted the run. With a `log_seed`, the logs are marked with that seed.
     fn run(
         &self,
         seed: u64,
@@ -178,7 +181,8 @@ impl RealTimeTest<'_> {
         }
         let recording = recorder.map(Recorder::finish).unwrap_or_default();
         seen.observations = Observations::from_recording(&recording);
-        // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol violations.
+        // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol
+        // violations.
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
         let grace = self.args.program.disk.grace.unwrap_or(DEFAULT_GRACE);
         let mut judgement = judge.judged(&self.loaded.scenario, seen, problems, grace);

@@ -53,7 +53,8 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         && !args.shrink
         && timeline.as_ref().is_some_and(|timeline| !timeline.is_complete())
     {
-        // The run that checks whether the failure repeats also keeps the events for which the first one had no room.
+        // The run that checks whether the failure repeats also keeps the events for which the first one had
+        // no room.
         let second =
             failing.run(RecordOptions { wants_timeline: true, ..RecordOptions::default() }, interrupt);
         timeline = second

@@ -1,4 +1,5 @@
-//! Converts scenarios of released versions, which name their program in a sentence of `about`, to the key `tested_program`.
+//! Converts scenarios of released versions, which name their program in a sentence of `about`, to the key
+//! `tested_program`.
 
 use rumormill_core::internal::SavedProgram;
 
@@ -8,8 +9,8 @@ use crate::campaign::findings::save::{PROGRAM_KEY, with_program};
 use crate::scenario::document::Document;
 use crate::scenario::tested_program::TestedProgram;
 
-/// Moves the program from `about` to its key. If its options are not as a release wrote them, they are dropped: the scenario still needs a
-/// program, but no text of it is shown as a command.
+/// Moves the program from `about` to its key. If its options are not as a release wrote them, they are
+/// dropped: the scenario still needs a program, but no text of it is shown as a command.
 pub(in crate::cli) fn migrate_about(document: &mut Document) {
     let Some(Ok(about)) = document.get::<String>("about") else { return };
     let Some(note) = TestedProgram::find(&about) else { return };

@@ -21,7 +21,8 @@ impl TranscriptExcerpt {
 }
 
 impl WhyAnalysis {
-    /// Returns the short report: the failure, the moment that decided it, what happened then, and the next command.
+    /// Returns the short report: the failure, the moment that decided it, what happened then, and the next
+    /// command.
     pub(super) fn to_brief(&self, loaded: &LoadedScenario<'_>, terminal: Terminal) -> String {
         let Scenario { name, seed, .. } = &loaded.scenario;
         let mut screen = Screen::new(terminal);
@@ -101,7 +102,8 @@ impl WhyAnalysis {
     }
 }
 
-/// Returns the lines of the curve. A sequence of four or more equal points is shortened to its first and last point.
+/// Returns the lines of the curve.
+/// A sequence of four or more equal points is shortened to its first and last point.
 fn format_curve(points: &[Point]) -> String {
     let has_same_counts = |a: &Point, b: &Point| (a.same, a.other) == (b.same, b.other);
     let lines = points.chunk_by(has_same_counts).map(|points| match points {

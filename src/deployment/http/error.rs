@@ -29,7 +29,8 @@ pub(crate) struct HttpError {
 /// The request that has failed. Numbers count from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
-    /// The only one, or the first one of a flow. The code of the error says whether it can have had an effect.
+    /// The only one, or the first one of a flow.
+    /// The code of the error says whether it can have had an effect.
     First,
     /// A later request of a flow, which has had no effect. Those before it have succeeded.
     Failed(usize),
@@ -63,7 +64,8 @@ pub(crate) enum Objection {
 }
 
 impl HttpError {
-    /// Returns the error of a request, which is given as JSON, or `None` if it does not come from the built-in client.
+    /// Returns the error of a request, which is given as JSON, or `None` if it does not come from the
+    /// built-in client.
     pub(crate) fn of(request: &str, rejection: &Rejection) -> Option<HttpError> {
         HttpRequest::from_json(request)?;
         HttpError::parse(&rejection.text)
@@ -130,7 +132,8 @@ impl Cause {
         }
     }
 
-    /// Returns whether the server has declined or redirected the request. With 408 and 499 it has only stopped waiting.
+    /// Returns whether the server has declined or redirected the request.
+    /// With 408 and 499 it has only stopped waiting.
     pub(crate) fn is_refusal(&self) -> bool {
         self.status().is_some_and(|status| status < 499 && status != 408)
     }

@@ -1,4 +1,5 @@
-//! Selects values of a response: by a JSONPath, a header, a cookie or a regular expression. It knows no connection.
+//! Selects values of a response: by a JSONPath, a header, a cookie or a regular expression.
+//! It knows no connection.
 
 use std::fmt;
 
@@ -100,7 +101,8 @@ impl Selector {
         matches!(self.kind, SelectorKind::Json(_) | SelectorKind::Regex(_))
     }
 
-    /// Returns the values of a body, without those that are null or empty. A body may be several JSON values in a row.
+    /// Returns the values of a body, without those that are null or empty.
+    /// A body may be several JSON values in a row.
     pub(crate) fn select(&self, body: &str) -> Vec<Value> {
         let mut values = self.select_even_empty(body);
         values.retain(|value| !value.is_null() && value != "");
@@ -125,7 +127,8 @@ impl Selector {
         values
     }
 
-    /// Returns the records of a listing, also those without an id. A list that is selected stands for its items.
+    /// Returns the records of a listing, also those without an id.
+    /// A list that is selected stands for its items.
     pub(crate) fn select_records(&self, body: &str) -> Vec<Value> {
         let to_items = |value| match value {
             Value::Array(items) => items,

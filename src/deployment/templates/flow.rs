@@ -41,7 +41,8 @@ impl Flow {
         self.steps.iter().enumerate().map(|(index, step)| (to_path(index), step)).collect()
     }
 
-    /// Returns the request without its fields `id` and `key`, which also depend on the headers of all requests.
+    /// Returns the request without its fields `id` and `key`, which also depend on the headers of all
+    /// requests.
     pub(in crate::deployment) fn fill(&self, values: &Values) -> HttpRequest {
         let then = self.steps[1..].iter().map(|step| step.fill(values)).collect();
         HttpRequest { kind: self.kind(), then, is_marked: true, ..self.steps[0].fill(values) }

@@ -1,6 +1,7 @@
 //! A text with variables, and how their values are escaped for the place in which it is used.
 //!
-//! `$ID` and the keys are filled in before a run. Named values are known only to the client, and never reach a scenario.
+//! `$ID` and the keys are filled in before a run.
+//! Named values are known only to the client, and never reach a scenario.
 
 use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 use schemars::JsonSchema;

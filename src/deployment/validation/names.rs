@@ -1,4 +1,5 @@
-//! Checks that each name in a template has a value when its request is sent, and finds those of the environment.
+//! Checks that each name in a template has a value when its request is sent, and finds those of the
+//! environment.
 //!
 //! Names also come from `--env`, so this follows the other checks of a system file.
 
@@ -24,7 +25,8 @@ struct Resolver<'a> {
 }
 
 impl Deployment {
-    /// Returns the variables of `[env]` and of the command line that templates use. Fails if a template has an unknown name.
+    /// Returns the variables of `[env]` and of the command line that templates use.
+    /// Fails if a template has an unknown name.
     pub(crate) fn resolve_names(
         &self,
         find_option: FindOption<'_>,

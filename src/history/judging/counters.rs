@@ -1,4 +1,5 @@
-//! Judges the history of a counter. If it marks no read as final, every read must be up to date, as in Jepsen's counter checker.
+//! Judges the history of a counter.
+//! If it marks no read as final, every read must be up to date, as in Jepsen's counter checker.
 
 use rumormill_core::internal::ProblemKind;
 
@@ -76,7 +77,8 @@ impl Workload for FreshCounter {
     }
 }
 
-/// The sum of the adds up to each of some positions in the history, as (position, sum, invocation of the last add).
+/// The sum of the adds up to each of some positions in the history, as (position, sum, invocation of the last
+/// add).
 struct RunningSum(Vec<(HistoryIndex, i128, HistoryIndex)>);
 
 impl RunningSum {
@@ -109,9 +111,11 @@ impl RunningSum {
     }
 }
 
-/// Returns a problem for each read that is outside the bounds which the earlier adds give, the earliest first.
+/// Returns a problem for each read that is outside the bounds which the earlier adds give, the earliest
+/// first.
 fn find_stale_reads(history: &[CounterEntry], context: &RunContext<'_>) -> Vec<Problem> {
-    // For the additions and for the subtractions: those that were acknowledged, and those that may have taken effect.
+    // For the additions and for the subtractions: those that were acknowledged, and those that may have taken
+    // effect.
     let [(added, maybe_added), (subtracted, maybe_subtracted)] = [1, -1].map(|sign| {
         let acknowledged = RunningSum::new(history, |add, delta| {
             (delta.signum() == sign && matches!(add.outcome, Outcome::Ok(_))).then_some(add.completed)

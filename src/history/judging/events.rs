@@ -13,7 +13,8 @@ pub(super) trait Replay {
     fn replay(&self, observer: &mut dyn Observer);
 }
 
-/// Returns the operations to draw: of a long history the cited ones and the last before the violation, or else the first ones.
+/// Returns the operations to draw: of a long history the cited ones and the last before the violation, or
+/// else the first ones.
 pub(super) fn select<W: Workload>(operations: Translation<W>, evidence: Option<&Evidence>) -> Translation<W> {
     let (mut end, mut cited) = (0, IndexSet::default());
     if let Some(evidence) = evidence {

@@ -15,8 +15,9 @@ use crate::run::Summary;
 use crate::workload::{Entry, EntryOf, Outcome, Phase, Problem, Reason, Verdict, Workload};
 
 impl History<'_> {
-    /// Judges each key, and returns the result of the first that fails, or else of the first that passes. `judge` may change the entries of
-    /// its key, but not their positions. `checker` is Jepsen's judge of such a history, if `Summary::maelstrom` is its verdict.
+    /// Judges each key, and returns the result of the first that fails, or else of the first that passes.
+    /// `judge` may change the entries of its key, but not their positions. `checker` is Jepsen's judge of
+    /// such a history, if `Summary::maelstrom` is its verdict.
     pub(super) fn judge_each_key<W: Recorded>(
         &self,
         judge: &dyn Fn(Vec<EntryOf<W>>) -> Summary,
@@ -84,8 +85,8 @@ fn name_key(summary: &mut Summary, key: &Value) {
     }
 }
 
-/// Prepares a history for a judge that expects all adds to end before the final reads begin: a later add gets an unknown outcome.
-/// Returns the nodes that answered a final read, or `None` if none did.
+/// Prepares a history for a judge that expects all adds to end before the final reads begin: a later add gets
+/// an unknown outcome. Returns the nodes that answered a final read, or `None` if none did.
 pub(super) fn settle<W: Workload>(entries: &mut [EntryOf<W>]) -> Option<Members> {
     let is_final_read = |entry: &&EntryOf<W>| {
         entry.phase == Phase::Final && W::is_read(&entry.request) && matches!(entry.outcome, Outcome::Ok(_))

@@ -1,5 +1,6 @@
-//! Judges the history of a set. If it marks no read as final, the last read to begin is, as in Jepsen's set-full checker.
-//! Maelstrom ends a test with a final read by each process, but its `history.txt` does not mark them.
+//! Judges the history of a set. If it marks no read as final, the last read to begin is, as in Jepsen's
+//! set-full checker. Maelstrom ends a test with a final read by each process, but its `history.txt` does not
+//! mark them.
 
 use super::Judgement;
 use super::final_reads::{settle, without_verdict};
@@ -29,7 +30,8 @@ impl ReadsSet for Broadcast {
     }
 }
 
-/// What the last operation of a process must show, if it is a read that begins after all acknowledged adds, and no read is marked as final.
+/// What the last operation of a process must show, if it is a read that begins after all acknowledged adds,
+/// and no read is marked as final.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum LastReads {
     Final,
@@ -129,7 +131,8 @@ fn judge_final_reads<W: ReadsSet>(
     summary
 }
 
-/// A read that overlaps the last one may show an unacknowledged add that took effect after the last read. Removes such values from it.
+/// A read that overlaps the last one may show an unacknowledged add that took effect after the last read.
+/// Removes such values from it.
 fn hide_later_adds<W: ReadsSet>(entries: &mut [EntryOf<W>], last_read: usize) {
     let mut undecided: IndexSet<Value> = IndexSet::default();
     for entry in entries.iter_mut().filter(|entry| matches!(entry.outcome, Outcome::Info(_) | Outcome::Open))

@@ -16,8 +16,8 @@ const READING_COMMANDS: &str = "EXISTS GET HEXISTS HGET HGETALL HKEYS HLEN HMGET
 #[derive(Clone, Debug, Default)]
 pub(super) struct Redis {
     mode: Mode,
-    /// The commands without a reply, the oldest first. For one that changes subscriptions, it has the start of
-    /// its first confirmation.
+    /// The commands without a reply, the oldest first.
+    /// For one that changes subscriptions, it has the start of its first confirmation.
     open_commands: VecDeque<Option<String>>,
 }
 

@@ -1,7 +1,7 @@
 //! Chooses the flows that explain a failure.
 //!
-//! The main ones are those that the check cites or names, or the one at whose input a node fails. If there are
-//! none, they are those with the clearest sign of trouble.
+//! The main ones are those that the check cites or names, or the one at whose input a node fails.
+//! If there are none, they are those with the clearest sign of trouble.
 //! Other flows follow by what ties them to a main one. docs/reference/diagrams.md lists the
 //! rules.
 
@@ -308,8 +308,8 @@ impl<'r, 'a> Chooser<'r, 'a> {
         pairs
     }
 
-    /// Returns the flow of the last input of the offending node. Of several in one instant, it is one with a value
-    /// of the fatal log line.
+    /// Returns the flow of the last input of the offending node.
+    /// Of several in one instant, it is one with a value of the fatal log line.
     fn find_last_input(&self) -> Option<usize> {
         let Analysis { focus, texts, fatal_line, .. } = self.analysis;
         let line = fatal_line.map(|position| &*texts.at(position).label.head);

@@ -1,6 +1,7 @@
 //! Charts of how a figure is distributed over seeds: a dot for each run, and the median with an error bar.
 //!
-//! The error bar is a confidence interval from order statistics, so it also holds for skewed figures and for runs that never finish.
+//! The error bar is a confidence interval from order statistics, so it also holds for skewed figures and for
+//! runs that never finish.
 
 use std::fmt::Write as _;
 
@@ -49,14 +50,16 @@ impl SeedValues {
         [self.sorted[0], self.sorted[self.sorted.len() - 1]]
     }
 
-    /// Returns up to `MAX_DOTS` values at evenly spaced ranks. Each comes with a sideways offset from 0 to 10, so that dots overlap less.
+    /// Returns up to `MAX_DOTS` values at evenly spaced ranks.
+    /// Each comes with a sideways offset from 0 to 10, so that dots overlap less.
     fn dots(&self) -> impl Iterator<Item = (f64, u32)> {
         let (count, last) = (self.sorted.len().min(MAX_DOTS), self.sorted.len() - 1);
         let rank = move |dot: usize| dot * last / (count - 1).max(1);
         (0..count).map(move |dot| (self.sorted[rank(dot)], (5 + 7 * dot as u32) % 11))
     }
 
-    /// Returns the labelled percentiles to mark: the 95th needs 20 runs and the 99th needs 100, or they would just be the worst run.
+    /// Returns the labelled percentiles to mark: the 95th needs 20 runs and the 99th needs 100, or they would
+    /// just be the worst run.
     fn tail_marks(&self) -> impl Iterator<Item = (&'static str, f64)> {
         let Quantiles { runs, p95, p99, .. } = self.quantiles;
         [(runs >= 20).then_some(("95 %", p95)), (runs >= 100).then_some(("99 %", p99))].into_iter().flatten()
@@ -71,7 +74,8 @@ impl SeedValues {
     }
 }
 
-/// Returns a distribution-free 95 % confidence interval of the median, from order statistics. `None` for fewer than 6 values.
+/// Returns a distribution-free 95 % confidence interval of the median, from order statistics.
+/// `None` for fewer than 6 values.
 fn median_interval(sorted: &[f64]) -> Option<[f64; 2]> {
     let count = sorted.len();
     let ranks: Vec<usize> = (0..count / 2).collect();
@@ -101,7 +105,8 @@ pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
     format!("Pale dots: {dots}. {median}{marks}")
 }
 
-/// Returns a scale for all runs, and its tick marks. If a run has an infinite value, the last mark is infinite.
+/// Returns a scale for all runs, and its tick marks.
+/// If a run has an infinite value, the last mark is infinite.
 fn choose_axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
     let values: Vec<f64> = settings.iter().flat_map(|setting| &setting.sorted).copied().collect();
     let scale = choose_scale(column, &values);
@@ -110,7 +115,8 @@ fn choose_axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
     (scale, marks)
 }
 
-/// Draws a horizontal strip for each setting: a dot for each run, the median with its error bar, and marks for the tail percentiles.
+/// Draws a horizontal strip for each setting: a dot for each run, the median with its error bar, and marks
+/// for the tail percentiles.
 pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) -> Drawing {
     let (scale, marks) = choose_axis(column, settings);
     let x = |value: f64| {
@@ -144,8 +150,8 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
     with_axes(&drawing, "", &scale.axis_title(&figure_label(&column.name)))
 }
 
-/// Plots a figure against the numeric key `x_key`, with a line through the medians. `numbers[i]` is the key's value in `settings[i]`;
-/// the numbers must be ascending.
+/// Plots a figure against the numeric key `x_key`, with a line through the medians.
+/// `numbers[i]` is the key's value in `settings[i]`; the numbers must be ascending.
 pub(in crate::picture) fn line_chart(
     column: &Column,
     x_key: &str,

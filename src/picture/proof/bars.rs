@@ -1,6 +1,8 @@
-//! Operations as bars from their request to their answer, and for linearizability the longest legal order through them.
+//! Operations as bars from their request to their answer, and for linearizability the longest legal order
+//! through them.
 //!
-//! The horizontal axis has only the order of requests and answers. On a true time axis most bars would be too short to see.
+//! The horizontal axis has only the order of requests and answers.
+//! On a true time axis most bars would be too short to see.
 
 use super::{LINE_HEIGHT, MAX_LINE_CHARS, add_paragraph, describe_origin, describe_outcome};
 use super::{draw_lines, draw_row, wrap};
@@ -15,7 +17,8 @@ use crate::workload::evidence::{CitedOperation, Evidence, LinearizabilityProof, 
 const MAX_CITED: usize = 16;
 /// The ends of the axis, in horizontal units. The values of the key are to the right of it.
 const AXIS: [u32; 2] = [100, 8_400];
-/// Distance from a request to the next event on the axis, as a multiple of that from an answer. It makes bars longer than gaps.
+/// Distance from a request to the next event on the axis, as a multiple of that from an answer.
+/// It makes bars longer than gaps.
 const STEPS_AFTER_REQUEST: u32 = 6;
 /// Maximum length of a value beside the axis, in characters.
 const MAX_VALUE_CHARS: usize = 7;
@@ -187,7 +190,8 @@ fn end_of(operation: &CitedOperation) -> Option<Time> {
 
 /// An axis that has only the order of requests and answers.
 struct OrdinalAxis {
-    /// The time of each request and answer with the index of its operation, in ascending order. The index orders the events of one instant.
+    /// The time of each request and answer with the index of its operation, in ascending order.
+    /// The index orders the events of one instant.
     events: Vec<(Time, usize)>,
     /// The position of each event, in steps.
     steps: Vec<u32>,

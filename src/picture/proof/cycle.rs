@@ -1,6 +1,8 @@
-//! A cycle of transactions: a box with the steps of each, and between them arrows with the reason for each dependency.
+//! A cycle of transactions: a box with the steps of each, and between them arrows with the reason for each
+//! dependency.
 //!
-//! The boxes stand below each other, and the last arrow leads back to the first one. So a cycle of any length fits a narrow page.
+//! The boxes stand below each other, and the last arrow leads back to the first one.
+//! So a cycle of any length fits a narrow page.
 
 use std::fmt::Write as _;
 
@@ -14,7 +16,8 @@ use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::watch::recording::Recording;
 use crate::workload::evidence::{CitedOperation, CycleProof, DependencyEdge, DependencyKind, Evidence};
 
-/// Maximum number of transactions on the cycle that are drawn. The same limit applies to those that only the premises need.
+/// Maximum number of transactions on the cycle that are drawn.
+/// The same limit applies to those that only the premises need.
 const MAX_TRANSACTIONS: usize = 12;
 /// Maximum number of steps in a box.
 const MAX_STEPS: usize = 8;
@@ -35,7 +38,8 @@ struct Step {
     is_on_cycle: bool,
 }
 
-/// Draws the cycle. Returns `None` if the proof refers to a transaction that it does not have, which a damaged trace may do.
+/// Draws the cycle.
+/// Returns `None` if the proof refers to a transaction that it does not have, which a damaged trace may do.
 pub(super) fn draw_cycle(proof: &CycleProof, evidence: &Evidence, run: &Recording) -> Option<Drawing> {
     let start = proof.edges.first()?.from;
     let keys: Vec<Json> = proof.edges.iter().filter_map(|edge| to_json(edge.key.as_ref()?)).collect();
@@ -109,7 +113,8 @@ fn draw_transaction(
     }
 }
 
-/// Draws the kind and the reason of a dependency at the bottom of the drawing, and returns the position below them.
+/// Draws the kind and the reason of a dependency at the bottom of the drawing, and returns the position below
+/// them.
 fn draw_reason(drawing: &mut Drawing, edge: &DependencyEdge) -> u32 {
     let kind = match edge.kind {
         DependencyKind::WriteWrite => " (write, then write)",
@@ -126,7 +131,8 @@ fn draw_reason(drawing: &mut Drawing, edge: &DependencyEdge) -> u32 {
     drawing.height()
 }
 
-/// Returns the steps of a transaction. Of too many, those on the cycle stay. `None` if the evidence lacks the body, because it is very long.
+/// Returns the steps of a transaction. Of too many, those on the cycle stay.
+/// `None` if the evidence lacks the body, because it is very long.
 fn describe_steps(operation: &CitedOperation, keys: &[Json]) -> Option<Vec<Step>> {
     let steps_in = |body: &Option<Value>| to_json(body.as_ref()?)?.get("txn")?.as_array().cloned();
     let answered = steps_in(&operation.response);

@@ -1,7 +1,8 @@
 //! Finds room for the labels of a drawing with a fixed width, and writes the drawing.
 //!
-//! The important labels are placed first. A label that would overlap another one, or a dot, is left out. This module estimates the size
-//! of each text. `labels.js` applies the same rules to pages, with the measured sizes.
+//! The important labels are placed first. A label that would overlap another one, or a dot, is left out. This
+//! module estimates the size of each text. `labels.js` applies the same rules to pages, with the measured
+//! sizes.
 
 use std::fmt::Write as _;
 
@@ -52,7 +53,8 @@ pub(super) fn to_markup(elements: &[SvgElement], width: Option<u32>, height: u32
     markup
 }
 
-/// Collects the boxes of the labels and of the obstacles (dots, crosses, limit lines). `top` is the y offset of `elements` in pixels.
+/// Collects the boxes of the labels and of the obstacles (dots, crosses, limit lines).
+/// `top` is the y offset of `elements` in pixels.
 fn collect_boxes<'a>(
     elements: &'a [SvgElement],
     width: u32,
@@ -105,7 +107,8 @@ fn priority(class: &str) -> usize {
     classes_by_priority.iter().position(|class| words.contains(class)).unwrap_or(PLAIN_TEXT_PRIORITY)
 }
 
-/// Places the labels greedily by priority, each at its first shift without an overlap. Returns the offsets in the order of `labels`.
+/// Places the labels greedily by priority, each at its first shift without an overlap.
+/// Returns the offsets in the order of `labels`.
 fn place_labels(
     labels: &[(&Label, Rect)],
     obstacles: &[Rect],

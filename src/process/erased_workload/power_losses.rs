@@ -1,6 +1,8 @@
-//! The writes that `--grace` lets a power loss take: those that were acknowledged shortly before it, or while it happened.
+//! The writes that `--grace` lets a power loss take: those that were acknowledged shortly before it, or while
+//! it happened.
 //!
-//! A power loss of any node counts, because a client may have sent its request to another node than the one that the history names.
+//! A power loss of any node counts, because a client may have sent its request to another node than the one
+//! that the history names.
 
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
@@ -11,7 +13,8 @@ use crate::workload::{Entry, FaultLog, FaultPeriod};
 /// How much a run's programs may lose.
 #[derive(Clone, Debug)]
 pub struct Grace {
-    /// A write may be lost if it was acknowledged at most this long before its node lost its disk, or before a power loss.
+    /// A write may be lost if it was acknowledged at most this long before its node lost its disk, or before
+    /// a power loss.
     pub(crate) period: Span,
     /// The power losses that count, in order of time.
     pub(crate) power_losses: Vec<Time>,
@@ -22,7 +25,8 @@ pub struct Grace {
 pub(super) struct ForgivingFaultLog<'a> {
     faults: FaultHistory<'a>,
     grace: &'a Grace,
-    /// When the operations ended that were open during a power loss. Their responses may have been on their way.
+    /// When the operations ended that were open during a power loss.
+    /// Their responses may have been on their way.
     interrupted: IndexSet<Time>,
 }
 

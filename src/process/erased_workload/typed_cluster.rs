@@ -1,4 +1,5 @@
-//! Shows a cluster of programs, which speak JSON, to the check of recovery, which uses the types of a workload.
+//! Shows a cluster of programs, which speak JSON, to the check of recovery, which uses the types of a
+//! workload.
 
 use std::borrow::Cow;
 

@@ -1,7 +1,8 @@
-//! The supervisor process of a node. It does not read the node's output, and exits with the node's exit status.
+//! The supervisor process of a node.
+//! It does not read the node's output, and exits with the node's exit status.
 //!
-//! The supervisor is a subreaper (PR_SET_CHILD_SUBREAPER): it adopts all orphaned descendants of the node, whatever their group or session. It
-//! gets SIGTERM when the runner exits (PR_SET_PDEATHSIG).
+//! The supervisor is a subreaper (PR_SET_CHILD_SUBREAPER): it adopts all orphaned descendants of the node,
+//! whatever their group or session. It gets SIGTERM when the runner exits (PR_SET_PDEATHSIG).
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -27,7 +28,8 @@ use crate::process::read_clock;
 /// Time within which a killed process usually exits.
 const USUAL_EXIT_TIME: Duration = Duration::from_millis(3);
 
-/// How long a supervisor keeps trying to kill processes. It must give up eventually, because it cannot kill those of another user.
+/// How long a supervisor keeps trying to kill processes.
+/// It must give up eventually, because it cannot kill those of another user.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Exit status of a supervisor whose node could not be started, or whose runner has ended.
@@ -38,7 +40,8 @@ const RUNNING: usize = 0;
 /// The runner wants the node's processes to be stopped.
 const STOPPED: usize = 1;
 
-/// Spawns and supervises a node. When the node or the runner (the parent process) exits, kills the node and its descendants.
+/// Spawns and supervises a node.
+/// When the node or the runner (the parent process) exits, kills the node and its descendants.
 ///
 /// Returns the node's exit status. If a signal ended the node, the supervisor ends by the same signal.
 ///
@@ -92,7 +95,8 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
     Ok(EXIT_NO_NODE)
 }
 
-/// Lets the node begin with the default action for every signal and an empty mask, however the runner was started.
+/// Lets the node begin with the default action for every signal and an empty mask, however the runner was
+/// started.
 fn stop_passing_on_signal_settings() -> io::Result<()> {
     // An exec keeps a signal ignored, but gives one that has a handler its default action.
     let ignored = Process::myself().and_then(|process| process.status()).map_or(0, |status| status.sigign);
@@ -110,7 +114,8 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     if let Err(error) = kill_process(process::getpid(), Signal::STOP) {
         return error.into();
     }
-    // Errors are ignored: the node runs anyway, but its clock, random numbers and memory addresses may not be reproducible.
+    // Errors are ignored: the node runs anyway, but its clock, random numbers and memory addresses may not be
+    // reproducible.
     #[cfg(target_arch = "x86_64")]
     let _ = rumormill_linux::trap_environment_calls();
     crate::process::variables::pad_stack(&mut node);
@@ -119,12 +124,14 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     error
 }
 
-/// Returns a command that starts the program that another process is running, with the same arguments, environment and working directory.
+/// Returns a command that starts the program that another process is running, with the same arguments,
+/// environment and working directory.
 ///
 /// This skips launcher scripts, which may take longer to find an interpreter than the program takes to start.
 pub fn command_of_process(pid: u32) -> Option<Command> {
     let process = Process::new(pid.try_into().ok()?).ok()?;
-    // `Process::cmdline` drops empty arguments, and fails at those that are not UTF-8. Each argument ends with a zero byte.
+    // `Process::cmdline` drops empty arguments, and fails at those that are not UTF-8.
+    // Each argument ends with a zero byte.
     let command_line = std::fs::read(format!("/proc/{pid}/cmdline")).ok()?;
     let mut words = command_line.strip_suffix(b"\0")?.split(|byte| *byte == 0).map(OsStr::from_bytes);
     let mut command = Command::new(process.exe().ok()?);
@@ -137,7 +144,8 @@ fn report_spawn_error(error: &io::Error, out: &mut dyn Write) -> io::Result<()> 
     writeln!(out, "{}", error.raw_os_error().unwrap_or(rustix::io::Errno::IO.raw_os_error()))
 }
 
-/// Closes the supervisor's copies of the node's pipes. Otherwise the runner would not notice when the node closes its pipes.
+/// Closes the supervisor's copies of the node's pipes.
+/// Otherwise the runner would not notice when the node closes its pipes.
 fn close_pipes() -> io::Result<()> {
     let dev_null = File::options().read(true).write(true).open("/dev/null")?;
     stdio::dup2_stdin(&dev_null)?;

@@ -47,7 +47,8 @@ impl<'a> Transport<'a> {
         Transport { settings, connection: None }
     }
 
-    /// Repeats a request until it gets an answer or has no retries left, and returns the outcome of the last attempt.
+    /// Repeats a request until it gets an answer or has no retries left, and returns the outcome of the last
+    /// attempt.
     pub(super) fn send(
         &mut self,
         request: &HttpRequest,
@@ -113,7 +114,8 @@ impl<'a> Transport<'a> {
         Failure { cause, may_have_effect: response.is_repeated || !is_declined }
     }
 
-    /// Sends a request once. Even on a stale connection it is not sent again, because a server may not expect it twice.
+    /// Sends a request once.
+    /// Even on a stale connection it is not sent again, because a server may not expect it twice.
     fn attempt(
         &mut self,
         request: &HttpRequest,
@@ -142,7 +144,8 @@ impl<'a> Transport<'a> {
         Connection::open(address, deadline)
     }
 
-    /// Returns whether a proxy may have repeated the request after it had its effect, and the status may refer to the repetition.
+    /// Returns whether a proxy may have repeated the request after it had its effect, and the status may
+    /// refer to the repetition.
     fn may_answer_duplicate(&self, request: &HttpRequest, status: u16) -> bool {
         match status {
             // With `retries`, the user has said that any request may be repeated.

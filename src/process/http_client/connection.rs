@@ -40,7 +40,8 @@ impl Connection {
         deadline: Option<Instant>,
     ) -> io::Result<Response> {
         self.deadline = deadline;
-        // A server may answer and close before it has read a long body, so a response counts even if this fails.
+        // A server may answer and close before it has read a long body, so a response counts even if this
+        // fails.
         let is_sent = self.write_all(request).is_ok();
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, self);
         let mut response = read_response(&mut reader, method)?;

@@ -1,6 +1,8 @@
-//! Links in responses. The client talks only to its node, so of a link it uses the path and the query, and never the host.
+//! Links in responses.
+//! The client talks only to its node, so of a link it uses the path and the query, and never the host.
 
-/// Returns the path and the query to which a link in the response for `base` leads, or `None` if the text is no link.
+/// Returns the path and the query to which a link in the response for `base` leads, or `None` if the text is
+/// no link.
 pub(super) fn resolve_link(base: &str, link: &str) -> Option<String> {
     let link = link.trim().split('#').next().unwrap_or_default();
     if let Some(rest) = ["http://", "https://", "//"].iter().find_map(|start| link.strip_prefix(start)) {

@@ -1,4 +1,5 @@
-//! Reads one response of HTTP/1.0 or 1.1. `httparse` parses it, and this module finds the end of its body (RFC 9112, section 6.3).
+//! Reads one response of HTTP/1.0 or 1.1.
+//! `httparse` parses it, and this module finds the end of its body (RFC 9112, section 6.3).
 
 use std::io::{self, BufRead, ErrorKind, Read};
 
@@ -171,7 +172,8 @@ fn read_body(
         status,
         reason: head.reason.unwrap_or_default().to_owned(),
         headers: head.headers.iter().map(to_pair).collect(),
-        // JSON needs six bytes for such a character, so a body of them would exceed the longest line of a client.
+        // JSON needs six bytes for such a character, so a body of them would exceed the longest line of a
+        // client.
         body: String::from_utf8_lossy(&body)
             .replace(|c: char| c < ' ' && !c.is_ascii_whitespace(), "\u{fffd}"),
         is_truncated,
@@ -188,7 +190,8 @@ fn parse_length(list: &str) -> Option<u64> {
     if lengths.all(|other| other == first) { first.parse().ok() } else { None }
 }
 
-/// Decodes a body that a server has compressed without being asked. Stops one byte beyond the limit of a body.
+/// Decodes a body that a server has compressed without being asked.
+/// Stops one byte beyond the limit of a body.
 fn decode(coding: &str, body: &[u8]) -> Option<Vec<u8>> {
     let decoder: Box<dyn Read> = match coding {
         _ if body.is_empty() => Box::new(body),

@@ -14,7 +14,8 @@ use crate::deployment::http::{Cause, HttpRequest, Objection, Selector, is_write}
 /// The last segments of paths that are login pages, without `-`, `_` and an extension.
 const LOGIN_WORDS: [&str; 3] = ["login", "logon", "signin"];
 
-/// Minimum length of a cookie that counts as a secret, in bytes. Shorter ones are settings, such as a language.
+/// Minimum length of a cookie that counts as a secret, in bytes.
+/// Shorter ones are settings, such as a language.
 const MIN_SECRET_COOKIE_BYTES: usize = 8;
 
 pub(super) struct Session<'a> {
@@ -59,7 +60,8 @@ impl<'a> Session<'a> {
 
     /// Ends the session if a failure may mean that the server has. Returns whether it certainly does.
     ///
-    /// Frameworks answer with 403 or 419 if they no longer know a CSRF token, but also if a user lacks a right.
+    /// Frameworks answer with 403 or 419 if they no longer know a CSRF token, but also if a user lacks a
+    /// right.
     pub(super) fn end_after(&mut self, cause: &Cause) -> bool {
         let is_certain = cause.status() == Some(401) || cause.objection() == Some(&Objection::LoginPage);
         if is_certain || matches!(cause.status(), Some(403 | 419)) {
@@ -124,7 +126,8 @@ impl<'a> Session<'a> {
         cookies.map(|((_, name), value)| format!("{name}={value}")).collect()
     }
 
-    /// Records where the response to the credentials leads, if that is `/` or the request's own `ok` calls it a success.
+    /// Records where the response to the credentials leads, if that is `/` or the request's own `ok` calls it
+    /// a success.
     pub(super) fn note_landing(&mut self, request: &HttpRequest, response: &Response) {
         let is_named_ok = request.ok.as_ref().is_some_and(|ok| ok.contains(response.status));
         if let Some(target) = find_target(response)
@@ -134,7 +137,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Returns whether a response redirects to a path of `login` up to its first write, or to one with a name such as /login.
+    /// Returns whether a response redirects to a path of `login` up to its first write, or to one with a name
+    /// such as /login.
     pub(super) fn is_redirected_to_login(&self, response: &Response) -> bool {
         let Some(target) = find_target(response) else { return false };
         let last_segment = to_page(&target).rsplit('/').next().unwrap_or_default().to_ascii_lowercase();
@@ -150,7 +154,8 @@ impl<'a> Session<'a> {
     }
 }
 
-/// Returns whether a target is the page of a request. With a single script for all pages, the first parameter tells them apart.
+/// Returns whether a target is the page of a request.
+/// With a single script for all pages, the first parameter tells them apart.
 fn is_page_of(path: &str, target: &str) -> bool {
     let first_parameter = path.split(['?', '&']).nth(1);
     to_page(path) == to_page(target)

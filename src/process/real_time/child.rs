@@ -1,7 +1,8 @@
 //! A node's process: the threads for its pipes, its signals, and its termination.
 //!
-//! This module does not parse the lines, and never blocks the runner. If a process's stdin queue is full, further lines are refused.
-//! The output of all nodes goes to one bounded channel. While the channel is full, processes block on writes to stdout.
+//! This module does not parse the lines, and never blocks the runner. If a process's stdin queue is full,
+//! further lines are refused. The output of all nodes goes to one bounded channel. While the channel is full,
+//! processes block on writes to stdout.
 
 use std::io::{self, Read, Write};
 use std::process::ChildStdin;
@@ -21,7 +22,8 @@ use crate::process::semaphore::{Permit, Semaphore};
 use crate::process::stderr::{Destination, copy_stderr};
 use crate::report::error_lines::looks_like_error;
 
-/// Maximum number of lines queued for a process's stdin. A full queue is reported as the violation "does not read".
+/// Maximum number of lines queued for a process's stdin.
+/// A full queue is reported as the violation "does not read".
 pub(super) const MAX_UNREAD_LINES: usize = 10_000;
 
 /// An output of a node's process, with the node and its incarnation.
@@ -44,7 +46,8 @@ pub(super) enum StdoutEvent {
     PartialLine(Vec<u8>),
     /// A line of more than 4 MiB. Its text is skipped.
     TooLong,
-    /// The process has printed more lines in one second than are allowed. Its further lines in that second are skipped.
+    /// The process has printed more lines in one second than are allowed.
+    /// Its further lines in that second are skipped.
     Flood,
     /// The supervisor could not start the program.
     NotStarted(io::Error),
@@ -53,7 +56,8 @@ pub(super) enum StdoutEvent {
 }
 
 impl StdoutEvent {
-    /// Returns whether this event supersedes an earlier `PartialLine`, because that line is now complete or skipped.
+    /// Returns whether this event supersedes an earlier `PartialLine`, because that line is now complete or
+    /// skipped.
     pub(super) fn ends_line(&self) -> bool {
         matches!(self, StdoutEvent::Line(_) | StdoutEvent::TooLong | StdoutEvent::Flood)
     }
@@ -87,7 +91,8 @@ pub(super) enum StdinError {
 }
 
 impl RealTimeProcess {
-    /// Starts a program for a node. The process's outputs are sent to the channel `sender`. `clock` gives the times of its lines on stderr.
+    /// Starts a program for a node. The process's outputs are sent to the channel `sender`.
+    /// `clock` gives the times of its lines on stderr.
     pub(super) fn spawn(
         program: &Program,
         incarnation: u32,
@@ -145,7 +150,8 @@ impl RealTimeProcess {
         }
     }
 
-    /// Returns the last lines that the process wrote to stderr. The list is empty unless stderr has been read to the end.
+    /// Returns the last lines that the process wrote to stderr.
+    /// The list is empty unless stderr has been read to the end.
     pub(super) fn stderr_tail(&mut self) -> Vec<String> {
         let thread = self.stderr_thread.take_if(|thread| thread.is_finished());
         thread.and_then(|thread| thread.join().ok()).unwrap_or_default()

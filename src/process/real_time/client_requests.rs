@@ -112,14 +112,16 @@ impl Runner<'_> {
                 return self.continue_session();
             }
         };
-        // As in Maelstrom, the history records the time at which the node sent the response, without the latency to the client.
+        // As in Maelstrom, the history records the time at which the node sent the response, without the
+        // latency to the client.
         let payload = answer.as_ref().map(|body| body as &dyn Payload);
         self.observer.see(now, &TraceEvent::Response(operation, client, node, payload));
         self.clients.answer(operation, answer, now);
         self.continue_session();
     }
 
-    /// After a response or a timeout, sends the operation's follow-up request or schedules the client's next operation.
+    /// After a response or a timeout, sends the operation's follow-up request or schedules the client's next
+    /// operation.
     fn continue_session(&mut self) {
         match self.clients.next_action() {
             None => {}
@@ -136,7 +138,8 @@ impl Runner<'_> {
         let (now, client) = (self.now(), self.clients.entry(operation).client);
         self.clients.late += 1;
         self.observer.see(now, &TraceEvent::Late(operation, client, node));
-        // The node is not to blame if the request was delayed on its way, or if the node was paused or had to wait for a CPU.
+        // The node is not to blame if the request was delayed on its way, or if the node was paused or had to
+        // wait for a CPU.
         let (elapsed, was_paused) = (now.since(sent_at), self.host(node).resumed_at > sent_at);
         if elapsed <= self.timeout || was_paused || self.is_checking || self.report_if_starved(node, sent_at)
         {

@@ -13,7 +13,8 @@ use crate::sim::fault::{FaultKind, TransitionKind, cancel_next_pulse, insert_tra
 use crate::sim::network::Override;
 use crate::sim::{Cause, Observer as _, TraceEvent};
 
-/// How long a process runs between two stops of a `busy` fault. The simulator allows one input instead, but a signal cannot be so exact.
+/// How long a process runs between two stops of a `busy` fault.
+/// The simulator allows one input instead, but a signal cannot be so exact.
 const BUSY_TIME_SLICE: Span = Span::from_millis(1);
 
 /// Whether the judge assumes that a node's disk survives the kill of its process.
@@ -24,7 +25,8 @@ enum DiskAfterKill {
 }
 
 impl Runner<'_> {
-    /// Applies the fault transitions that are due: faults begin and end, and `busy` nodes are stopped and resumed.
+    /// Applies the fault transitions that are due: faults begin and end, and `busy` nodes are stopped and
+    /// resumed.
     pub(super) fn apply_fault_transitions(&mut self, due: Time) -> io::Result<()> {
         while let Some(transition) = self.fault_transitions.pop_if(|transition| transition.at <= due) {
             // A transition takes real time, for example to start a process, so each one reads the clock.
@@ -144,7 +146,8 @@ impl Runner<'_> {
         }
     }
 
-    /// Records a crash or a wipe, and kills the node's process unless an overlapping fault has already done so.
+    /// Records a crash or a wipe, and kills the node's process unless an overlapping fault has already done
+    /// so.
     fn take_down(&mut self, node: NodeId, now: Time, disk: DiskAfterKill) {
         let host = &mut self.hosts[node.index()];
         host.down_faults += 1;

@@ -1,4 +1,5 @@
-//! The runner's side of the node processes: spawns them, writes to them, handles their output, and reports protocol violations.
+//! The runner's side of the node processes: spawns them, writes to them, handles their output, and reports
+//! protocol violations.
 
 use std::io;
 use std::time::Duration;
@@ -34,7 +35,8 @@ const CPU_SAMPLE_INTERVAL: Span = Span::from_millis(250);
 
 /// The machine counts as overloaded if a node waits for a CPU for more than 1/`OVERLOAD_DIVISOR` of the run.
 ///
-/// Measured: five Python nodes that kept up on two busy cores waited for 1/10 of the run. Nodes that fell behind waited for over 1/2.
+/// Measured: five Python nodes that kept up on two busy cores waited for 1/10 of the run.
+/// Nodes that fell behind waited for over 1/2.
 const OVERLOAD_DIVISOR: u128 = 4;
 
 /// Services identify callers by a number. This offset keeps the numbers of clients apart from those of nodes.
@@ -79,7 +81,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Queues a message for a node. Reports a violation if the node has stopped reading or has closed its stdin.
+    /// Queues a message for a node.
+    /// Reports a violation if the node has stopped reading or has closed its stdin.
     pub(super) fn write(&mut self, src: Address, node: NodeId, body: &str) -> WriteOutcome {
         let line = format_line(self.next_line_id, &src, node, "", body).into_bytes();
         self.next_line_id += 1;
@@ -90,10 +93,12 @@ impl Runner<'_> {
         host.last_input.set(&line);
         match process.write_line(line) {
             Ok(()) => return WriteOutcome::Queued,
-            // The node has also closed its stdout, so it is exiting. `reap_closed_processes` reports the exit.
+            // The node has also closed its stdout, so it is exiting.
+            // `reap_closed_processes` reports the exit.
             Err(StdinError::Closed) if self.host(node).stdout_closed_at.is_some() => {}
             Err(StdinError::Closed) => self.report_closed_stdin(node),
-            // A paused node cannot read, and a node in a flood of messages cannot keep up. Neither case is the node's fault.
+            // A paused node cannot read, and a node in a flood of messages cannot keep up.
+            // Neither case is the node's fault.
             Err(StdinError::QueueFull)
                 if self.host(node).pause_faults > 0 || self.violations.contains(ViolationKind::Floods) => {}
             Err(StdinError::QueueFull) => {
@@ -184,7 +189,8 @@ impl Runner<'_> {
         }
     }
 
-    /// At the end of a run, waits for nodes to finish their partial lines. Reports the nodes that exceed [`NEWLINE_TIMEOUT`].
+    /// At the end of a run, waits for nodes to finish their partial lines.
+    /// Reports the nodes that exceed [`NEWLINE_TIMEOUT`].
     pub(super) fn wait_for_newlines(&mut self) {
         let nodes = self.members.iter().filter(|node| self.host(*node).partial_line.is_some());
         let mut timeouts: Vec<_> = nodes.map(|node| (node, ProcessTimeout::start(NEWLINE_TIMEOUT))).collect();
@@ -231,7 +237,8 @@ impl Runner<'_> {
         }
     }
 
-    /// Returns the CPU usage of a node since the last sample before `start`. If all samples are later, uses the oldest one.
+    /// Returns the CPU usage of a node since the last sample before `start`.
+    /// If all samples are later, uses the oldest one.
     fn cpu_usage_since(&self, node: NodeId, start: Time) -> Option<CpuUsage> {
         let NodeHost { process, cpu_samples, .. } = self.host(node);
         let (_, baseline) = cpu_samples.iter().rfind(|(time, _)| *time <= start).or(cpu_samples.first())?;
@@ -256,7 +263,8 @@ impl Runner<'_> {
         })
     }
 
-    /// Returns whether a response is late only because the node or the runner waited for a CPU. If so, records a ViolationKind::Starved warning.
+    /// Returns whether a response is late only because the node or the runner waited for a CPU.
+    /// If so, records a ViolationKind::Starved warning.
     pub(super) fn report_if_starved(&mut self, node: NodeId, sent_at: Time) -> bool {
         let Some(usage) = self.cpu_usage_since(node, sent_at) else { return false };
         let latency = self.now().since(sent_at);
@@ -272,7 +280,8 @@ impl Runner<'_> {
         was_starved
     }
 
-    /// Parses and validates a line that a node has printed, and routes the message to a client, a node or a service.
+    /// Parses and validates a line that a node has printed, and routes the message to a client, a node or a
+    /// service.
     fn handle_line(&mut self, node: NodeId, line: &[u8], permit: Permit) {
         log_message(self.log_sink.as_deref(), self.now(), LineKind::Sent, node, line);
         let ParsedMessage { src, dest, body, warnings } = match parse_line(line, node, &self.members) {

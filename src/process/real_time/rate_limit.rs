@@ -1,5 +1,5 @@
-//! A rate limit for the output of a process. The thread that reads the process's pipe applies the limit, so a flood of lines is detected
-//! even if the runner handles lines more slowly than they arrive.
+//! A rate limit for the output of a process. The thread that reads the process's pipe applies the limit, so a
+//! flood of lines is detected even if the runner handles lines more slowly than they arrive.
 
 use std::time::{Duration, Instant};
 

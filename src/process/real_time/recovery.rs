@@ -14,7 +14,8 @@ use crate::scenario::Scenario;
 use crate::workload::{Entry, ReadOrWrite};
 
 impl Runner<'_> {
-    /// Checks whether the nodes have recovered from the faults of a run that has ended. Observers do not see the check.
+    /// Checks whether the nodes have recovered from the faults of a run that has ended.
+    /// Observers do not see the check.
     ///
     /// # Errors
     /// If a process cannot be started.

@@ -1,4 +1,5 @@
-//! Routes messages and requests to nodes in real time. The simulator's network model decides on loss, delay and duplication.
+//! Routes messages and requests to nodes in real time.
+//! The simulator's network model decides on loss, delay and duplication.
 
 use std::sync::Arc;
 
@@ -37,7 +38,8 @@ pub(super) enum NodeInput {
 #[derive(Clone, Debug)]
 pub(super) struct PeerMessage {
     envelope: Envelope,
-    /// The `src` field that the node wrote. As in Maelstrom, a message that claims to be from a client or a service escapes link faults.
+    /// The `src` field that the node wrote.
+    /// As in Maelstrom, a message that claims to be from a client or a service escapes link faults.
     sender: Address,
     body: Body,
     /// Reserves the message's size in the sender's limit of bytes in flight. Dropping it frees these bytes.
@@ -45,7 +47,8 @@ pub(super) struct PeerMessage {
 }
 
 impl Runner<'_> {
-    /// Sends a message printed by `node` through the network model. `sender` is its `src` field, which may differ from `node`.
+    /// Sends a message printed by `node` through the network model.
+    /// `sender` is its `src` field, which may differ from `node`.
     pub(super) fn send(&mut self, node: NodeId, sender: Address, dst: NodeId, body: Body, permit: Permit) {
         self.counters.sent += 1;
         let now = self.now();
@@ -79,7 +82,8 @@ impl Runner<'_> {
         self.last_slot
     }
 
-    /// Schedules the arrival of a message or request. In the "maelstrom" profile, the node's deliverer handles one at a time.
+    /// Schedules the arrival of a message or request.
+    /// In the "maelstrom" profile, the node's deliverer handles one at a time.
     pub(super) fn schedule_delivery(&mut self, dst: NodeId, due: Time, message: InFlight) {
         let slot = self.add_in_flight(message);
         let Some(deliverers) = &mut self.deliverers else {
@@ -118,7 +122,8 @@ impl Runner<'_> {
         }
     }
 
-    /// Drops the message in a slot of `in_flight` if its link is cut. Returns whether the message was dropped.
+    /// Drops the message in a slot of `in_flight` if its link is cut.
+    /// Returns whether the message was dropped.
     fn drop_if_cut(&mut self, slot: u32) -> bool {
         if let InFlight::Input(NodeInput::Message(message)) = &self.in_flight[&slot]
             && let Address::Node(src) = message.sender
@@ -140,14 +145,16 @@ impl Runner<'_> {
         }
     }
 
-    /// Writes an input to its node, or drops it if the node is down. After a `kill`, the input is queued for the restart instead.
+    /// Writes an input to its node, or drops it if the node is down.
+    /// After a `kill`, the input is queued for the restart instead.
     pub(super) fn deliver_input(&mut self, input: NodeInput) {
         let dst = match &input {
             NodeInput::Message(message) => message.envelope.dst,
             NodeInput::Request(operation) => self.clients.entry(*operation).node,
         };
         let has_process = self.host(dst).process.is_some();
-        // A killed node keeps its backlog until its new process answers `init`. Once that process exists, the limit is that of its stdin.
+        // A killed node keeps its backlog until its new process answers `init`.
+        // Once that process exists, the limit is that of its stdin.
         let capacity = if has_process { MAX_UNREAD_LINES } else { CAPACITY };
         if let Some(queue) = self.backlogs.queue(dst, capacity) {
             return queue.push(input);

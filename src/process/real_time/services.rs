@@ -1,4 +1,5 @@
-//! Requests of nodes to Maelstrom's services, and the responses. No fault affects the services or their links.
+//! Requests of nodes to Maelstrom's services, and the responses.
+//! No fault affects the services or their links.
 
 use super::host::WriteOutcome;
 use super::routing::InFlight;
@@ -16,7 +17,8 @@ use crate::sim::network::RpcDirection;
 pub(super) struct ServiceMessage {
     node: NodeId,
     service: Service,
-    /// The incarnation of the node that sent the request. Later incarnations of the node do not get the response.
+    /// The incarnation of the node that sent the request.
+    /// Later incarnations of the node do not get the response.
     incarnation: u32,
     body: Body,
     /// Counts the request against the limit on the node's bytes in flight, until the response arrives.
@@ -51,7 +53,8 @@ impl Runner<'_> {
         Some(Body::new(with_in_reply_to(&answer, &request.text)))
     }
 
-    /// Writes a service's response to its node. Drops the response if the node is down or has restarted since the request.
+    /// Writes a service's response to its node.
+    /// Drops the response if the node is down or has restarted since the request.
     pub(super) fn deliver_service_response(&mut self, response: ServiceMessage) {
         let ServiceMessage { node, service, incarnation, body, .. } = response;
         if self.host(node).incarnation == incarnation

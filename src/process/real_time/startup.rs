@@ -1,8 +1,8 @@
 //! Starts the nodes of a run in real time.
 //!
-//! Maelstrom sends `init` to all nodes in parallel, so a node may get a message from a peer before its own `init`. To make this race
-//! reproducible, the runner sends `init` to one node after the other. One node, drawn from the seed, gets `init` only after all others have
-//! answered.
+//! Maelstrom sends `init` to all nodes in parallel, so a node may get a message from a peer before its own
+//! `init`. To make this race reproducible, the runner sends `init` to one node after the other. One node,
+//! drawn from the seed, gets `init` only after all others have answered.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -113,7 +113,8 @@ impl Runner<'_> {
         Span::from_nanos((startup_ended_at - self.startup_started_at).as_nanos() as u64)
     }
 
-    /// Sends `init` to a node. For each node, a separate client sends `init` and disconnects after the answer.
+    /// Sends `init` to a node.
+    /// For each node, a separate client sends `init` and disconnects after the answer.
     pub(super) fn send_init(&mut self, node: NodeId) {
         self.send_startup_request(node, StartupRound::Init, &init_fields(node, &self.members));
     }
@@ -122,7 +123,8 @@ impl Runner<'_> {
         self.send_startup_request(node, StartupRound::Topology, &self.topology.clone());
     }
 
-    /// Sends `init` or `topology` with these JSON fields, from the client that is reserved for this node and round.
+    /// Sends `init` or `topology` with these JSON fields, from the client that is reserved for this node and
+    /// round.
     fn send_startup_request(&mut self, node: NodeId, round: StartupRound, fields: &str) {
         let index = self.members.iter().position(|member| member == node).unwrap_or_default();
         let client = ClientId(round as u32 * self.members.present_count() + index as u32);
@@ -143,7 +145,8 @@ impl Runner<'_> {
         let sends_topology = self.judge.tells_topology() && !self.backlogs.is_killed(node);
         if round == StartupRound::Init {
             self.open_requests.disconnect(client);
-            // If the node has restarted, deliver the messages and requests that arrived before it answered its new `init`.
+            // If the node has restarted, deliver the messages and requests that arrived before it answered
+            // its new `init`.
             self.backlogs.close_queue(node).into_iter().for_each(|input| self.deliver_input(input));
         }
         let stage = check_startup_reply(round, sends_topology, body).unwrap_or_else(|text| {

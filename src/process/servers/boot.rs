@@ -1,4 +1,5 @@
-//! The simulation in which servers start, before time 0 of the scenario, and the handover of their processes to the scenario.
+//! The simulation in which servers start, before time 0 of the scenario, and the handover of their processes
+//! to the scenario.
 
 use std::io::{self, Write as _};
 use std::sync::Mutex;
@@ -105,7 +106,8 @@ impl Servers {
         setup
     }
 
-    /// Gives the context's node the process with which it has booted, and passes on what that has logged. Returns whether there was one.
+    /// Gives the context's node the process with which it has booted, and passes on what that has logged.
+    /// Returns whether there was one.
     pub(super) fn take_over_booted(&mut self, ctx: &NodeContext<'_>) -> bool {
         let lines = self.site.run.boot_logs[ctx.me().index()].take();
         if let Some(queue) = log_queue(ctx) {

@@ -111,7 +111,8 @@ impl Checks {
         self.results.get(&node).is_some_and(Option::is_none)
     }
 
-    /// Lets the present check run again after an allowed exit of a server, which also ends the tasks of its node.
+    /// Lets the present check run again after an allowed exit of a server, which also ends the tasks of its
+    /// node.
     pub(super) fn interrupt_check(&mut self, site: &mut Site, node: NodeId) {
         if self.present.is_none() {
             return;

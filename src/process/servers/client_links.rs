@@ -1,5 +1,5 @@
-//! The packets that travel in the agenda, and not in the simulator's network: those of clients and checks, and all
-//! before time 0. This module delays them, holds them at cuts, and keeps them for observers.
+//! The packets that travel in the agenda, and not in the simulator's network: those of clients and checks,
+//! and all before time 0. This module delays them, holds them at cuts, and keeps them for observers.
 
 use rumormill_core::internal::{Direction, HostedPacket};
 
@@ -16,7 +16,8 @@ use crate::sim::fault::FaultKind;
 use crate::sim::network::{Delivery, Network, NetworkConfig, Order, Profile};
 use crate::sim::{PacketHost, Setup};
 
-/// Time that a packet of the agenda takes in addition to the network's latency. So a client that retries without a pause lets time pass.
+/// Time that a packet of the agenda takes in addition to the network's latency.
+/// So a client that retries without a pause lets time pass.
 const MIN_LATENCY: Span = Span::from_nanos(100_000);
 
 /// Maximum total length of the packets from the boot that are kept, in bytes. They have the logins and the
@@ -47,7 +48,8 @@ pub(super) struct ArrivedPackets {
 }
 
 impl Clients {
-    /// Lets a packet travel in the agenda, and not in the simulator's network. One to an unknown address is dropped.
+    /// Lets a packet travel in the agenda, and not in the simulator's network.
+    /// One to an unknown address is dropped.
     pub(super) fn schedule_packet(
         &mut self,
         site: &mut Site,
@@ -71,9 +73,11 @@ impl Clients {
         }
     }
 
-    /// Returns when a packet between a client and a node can be sent: now, or when the cuts that it meets have ended.
+    /// Returns when a packet between a client and a node can be sent: now, or when the cuts that it meets
+    /// have ended.
     ///
-    /// Such packets are not dropped, because no kernel stays to repeat those of a client that has been killed.
+    /// Such packets are not dropped, because no kernel stays to repeat those of a client that has been
+    /// killed.
     pub(super) fn end_of_client_cuts(
         &mut self,
         site: &mut Site,

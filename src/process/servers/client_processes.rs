@@ -21,12 +21,14 @@ use crate::process::virtual_time::{SpawnMode, StartError};
 /// Virtual time that a sync takes on the host of a client.
 pub(super) const SYNC_TIME: Span = Span::from_millis(1);
 
-/// The `restart_count` of the first client on a node. Together with the node it gives a process its id, which must differ from the shell's.
+/// The `restart_count` of the first client on a node.
+/// Together with the node it gives a process its id, which must differ from the shell's.
 const FIRST_START_ON_NODE: u32 = 512;
 
 pub(super) struct ClientProcess {
     pub(super) traced: TracedProcess,
-    /// The instant from which its monotonic clock counts. So that clock does not jump after the startup, which a template runs at time 0.
+    /// The instant from which its monotonic clock counts.
+    /// So that clock does not jump after the startup, which a template runs at time 0.
     origin: Time,
     pub(super) activity: Activity,
     pub(super) types: TypeRecords,
@@ -43,7 +45,8 @@ impl ClientProcess {
 }
 
 impl Clients {
-    /// Sends the packets of a client. Those of a client on a node go nowhere, because it shares its address with other processes.
+    /// Sends the packets of a client.
+    /// Those of a client on a node go nowhere, because it shares its address with other processes.
     fn send_client_packets(
         &mut self,
         site: &mut Site,
@@ -103,7 +106,8 @@ impl Clients {
         }
     }
 
-    /// A process with a disk cannot be forked, so clients that may start often have none, unless all their paths are private.
+    /// A process with a disk cannot be forked, so clients that may start often have none, unless all their
+    /// paths are private.
     fn has_client_disks(&self, site: &Site) -> bool {
         site.has_clients_on_nodes() || self.kind == ClientKind::Command || site.deployment.file.is_some()
     }
@@ -127,7 +131,8 @@ impl Clients {
             let on_node = self.list.iter().filter(|other| other.node == client.node);
             (client.node, FIRST_START_ON_NODE + on_node.map(|other| other.start_count).sum::<u32>())
         } else {
-            // Only a first start reads the date of time 0 while it starts, which lets its template run further.
+            // Only a first start reads the date of time 0 while it starts, which lets its template run
+            // further.
             (client.host(), client.start_count + u32::from(self.kind == ClientKind::Command))
         };
         self.list[index].start_count += 1;
@@ -149,7 +154,8 @@ impl Clients {
         })
     }
 
-    /// Gives a client a packet, or its request, or only the time. Starts its process if the request needs one.
+    /// Gives a client a packet, or its request, or only the time.
+    /// Starts its process if the request needs one.
     pub(super) fn step_client(
         &mut self,
         site: &mut Site,

@@ -1,4 +1,5 @@
-//! Client programs: each gets one request at a time as a line, and is started again after a timeout or an exit.
+//! Client programs: each gets one request at a time as a line, and is started again after a timeout or an
+//! exit.
 //!
 //! A client has a host of its own, or runs on its node if that has no server.
 
@@ -27,13 +28,15 @@ use crate::process::virtual_time::patience::stretch_pause;
 use crate::scenario::Scenario;
 use crate::sim::Setup;
 
-/// Virtual time before a client is started again after an exit, or repeats a final read. It doubles with each failure in a row.
+/// Virtual time before a client is started again after an exit, or repeats a final read.
+/// It doubles with each failure in a row.
 const FIRST_BACKOFF: Span = Span::from_millis(100);
 
 /// Maximum of that time. Each start takes real time, and a client may fail for as long as its server is down.
 const MAX_BACKOFF: Span = Span::from_secs(1);
 
-/// Number of times that a final read is repeated quickly. A server that is ready may still have to find its leader.
+/// Number of times that a final read is repeated quickly.
+/// A server that is ready may still have to find its leader.
 pub(super) const QUICK_RETRIES: u32 = 4;
 
 /// Virtual time between the later attempts at a final read.
@@ -120,7 +123,8 @@ impl Clients {
         self.list.iter().position(|client| client.host() == host)
     }
 
-    /// Returns the index of a client of this worker and this node that has no request. Adds one if there is none.
+    /// Returns the index of a client of this worker and this node that has no request.
+    /// Adds one if there is none.
     fn find_idle_client(&mut self, site: &mut Site, worker: u32, node: NodeId) -> usize {
         let is_idle =
             |client: &Client| (client.worker, client.node) == (worker, node) && client.request.is_none();
@@ -226,7 +230,8 @@ impl Clients {
         Some(request)
     }
 
-    /// Returns whether the request of a client is repeated after an attempt that has ended now, with this error or with a timeout.
+    /// Returns whether the request of a client is repeated after an attempt that has ended now, with this
+    /// error or with a timeout.
     pub(super) fn will_repeat(&self, site: &Site, index: usize, error: Option<ErrorCode>, now: Time) -> bool {
         let Some(request) = self.list[index].request.as_ref().filter(|request| request.is_final) else {
             return false;
@@ -239,7 +244,8 @@ impl Clients {
         now < site.timeline.repeats_until && !is_follower && !error.is_some_and(describes_state)
     }
 
-    /// Repeats a final request of the user on the next node, with a pause after each round. Other requests stay with their node.
+    /// Repeats a final request of the user on the next node, with a pause after each round.
+    /// Other requests stay with their node.
     fn move_request(&mut self, site: &mut Site, index: usize, now: Time) {
         let nodes = site.list_reachable();
         // Nodes without a server share nothing, so none can answer for another.
@@ -365,8 +371,8 @@ impl Clients {
 
     /// Returns the node that first gets a final request for `asked`, or `None` if that server has exited.
     ///
-    /// A request of the user needs only one node. It follows the one before it, so that a final read sees a final write,
-    /// unless the two are meant for different nodes.
+    /// A request of the user needs only one node. It follows the one before it, so that a final read sees a
+    /// final write, unless the two are meant for different nodes.
     fn choose_final_node(&mut self, site: &mut Site, asked: NodeId) -> Option<NodeId> {
         let mut candidates = vec![asked];
         if self.has_own_requests && self.probe_target.is_none() {
@@ -378,7 +384,8 @@ impl Clients {
         candidates.into_iter().find(|node| !site.nodes[node.index()].has_left)
     }
 
-    /// Gives the final requests of a client a new process after faults. A library that has not recovered says nothing about the server.
+    /// Gives the final requests of a client a new process after faults.
+    /// A library that has not recovered says nothing about the server.
     fn prepare_for_final_requests(&mut self, site: &mut Site, index: usize, now: Time) {
         let is_first = !std::mem::replace(&mut self.list[index].has_had_final_request, true);
         if is_first && !site.has_clients_on_nodes() && !site.faults.list.is_empty() {
@@ -405,7 +412,8 @@ impl Clients {
         }
     }
 
-    /// Records that a client has not answered the request that it has got, and ends its process unless that must recover.
+    /// Records that a client has not answered the request that it has got, and ends its process unless that
+    /// must recover.
     fn time_out_client(&mut self, site: &mut Site, index: usize, now: Time) {
         let client = &self.list[index];
         let is_written = client.request.as_ref().is_some_and(|request| request.is_written);

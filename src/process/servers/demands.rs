@@ -1,4 +1,5 @@
-//! Judges what a check has read, if it has `once_in`, `latest_in` or `prints`, or compares the responses of replicas.
+//! Judges what a check has read, if it has `once_in`, `latest_in` or `prints`, or compares the responses of
+//! replicas.
 //!
 //! This module starts nothing. It also decides when such a check has had nothing to judge.
 
@@ -60,8 +61,8 @@ pub(super) enum Objection {
 }
 
 impl Checks {
-    /// Fails unless each listing is what the check with this name demands. Otherwise says why the pass proves little, if it
-    /// does, in words that follow the name.
+    /// Fails unless each listing is what the check with this name demands.
+    /// Otherwise says why the pass proves little, if it does, in words that follow the name.
     pub(super) fn judge_listings(
         &self,
         site: &Site,
@@ -136,7 +137,8 @@ impl Checks {
                 return false;
             }
             let Some(read) = first_read else { return true };
-            // These writes have not had their time to settle: one that has waited for its client, and a final one to another node.
+            // These writes have not had their time to settle: one that has waited for its client, and a final
+            // one to another node.
             let is_late = if write.phase == Phase::Final {
                 write.node != read.node
             } else {
@@ -220,9 +222,11 @@ impl Checks {
         }
     }
 
-    /// Returns whether a test that is set up correctly may have only these writes, of which none was acknowledged in time.
+    /// Returns whether a test that is set up correctly may have only these writes, of which none was
+    /// acknowledged in time.
     ///
-    /// Shrinking leaves few requests, which a fixed server may be right to fail. Such a saved failure must be able to pass.
+    /// Shrinking leaves few requests, which a fixed server may be right to fail.
+    /// Such a saved failure must be able to pass.
     fn may_lack_writes(&self, site: &Site, writes: &[&Entry<Body, Body>]) -> bool {
         let is_early =
             |write: &&&Entry<Body, Body>| site.faults.list.iter().all(|fault| write.completed.at < fault.at);
@@ -273,7 +277,8 @@ fn to_failure(
     }
 }
 
-/// Returns the writes that a check looks for: those of the types that it lists, in this run or without faults.
+/// Returns the writes that a check looks for: those of the types that it lists, in this run or without
+/// faults.
 fn list_own_writes(
     site: &Site,
     name: &str,
@@ -339,7 +344,8 @@ fn describe_missing_writes(site: &Site, writes: &[&Entry<Body, Body>]) -> String
     )
 }
 
-/// Records the types of the writes that a check lists. It fails while there is none, so that a slow system gets more time.
+/// Records the types of the writes that a check lists.
+/// It fails while there is none, so that a slow system gets more time.
 fn record_listing(
     listed: &mut ListedWrites,
     name: &str,

@@ -1,7 +1,7 @@
 //! The examination that ends a run of servers: the user's checks, and then the probes.
 //!
-//! These modules let the simulation run, and look at it in between. So they must not hold the lock of the servers
-//! while they wait.
+//! These modules let the simulation run, and look at it in between.
+//! So they must not hold the lock of the servers while they wait.
 
 use std::sync::{Mutex, MutexGuard};
 
@@ -152,7 +152,8 @@ impl<'a, 'c> Examiner<'a, 'c> {
         entries.ok_or(Stopped)
     }
 
-    /// Names a server that has first ended with an error after the load. A run that fails lists all warnings anew.
+    /// Names a server that has first ended with an error after the load.
+    /// A run that fails lists all warnings anew.
     fn warn_of_late_errors(&self) {
         let servers = &mut *self.servers();
         if !servers.exits.has_warned && self.result.failures.is_empty() {

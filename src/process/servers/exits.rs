@@ -1,4 +1,5 @@
-//! The ends of servers and their children: those that fail a run, those that a role allows, and those of a stop.
+//! The ends of servers and their children: those that fail a run, those that a role allows, and those of a
+//! stop.
 
 use std::os::unix::process::ExitStatusExt as _;
 
@@ -37,10 +38,11 @@ const RESTART_DELAY: Span = Span::from_secs(1);
 /// The exits of servers and of their children so far.
 pub(super) struct Exits {
     pub(super) crashes: Crashes,
-    /// For each node by index, the children that have failed since a port last opened. They count only if the server
-    /// does not come back.
+    /// For each node by index, the children that have failed since a port last opened.
+    /// They count only if the server does not come back.
     held_exits: Vec<Vec<(ChildExit, ProgramError)>>,
-    /// Number of servers that a role has let end with an error, for good or without a fault, and the first of them.
+    /// Number of servers that a role has let end with an error, for good or without a fault, and the first of
+    /// them.
     error_count: u64,
     first_error: Option<String>,
     /// Whether the run has its warning about them.
@@ -59,7 +61,8 @@ impl Exits {
         }
     }
 
-    /// Records that a server has ended with an error for which its role provides. Fails the run if it keeps doing that.
+    /// Records that a server has ended with an error for which its role provides.
+    /// Fails the run if it keeps doing that.
     fn note_error(&mut self, site: &mut Site, node: NodeId, end: ProcessEnd, now: Time) {
         let cause = find_cause(site, node, now);
         let has_left = site.nodes[node.index()].has_left;
@@ -86,7 +89,8 @@ impl Exits {
         }
     }
 
-    /// Returns the ends of children in the present step that may explain a failure, and holds back the other failed children.
+    /// Returns the ends of children in the present step that may explain a failure, and holds back the other
+    /// failed children.
     pub(super) fn sift_exits(
         &mut self,
         site: &mut Site,
@@ -110,7 +114,8 @@ impl Exits {
         relevant
     }
 
-    /// Passes on the failed children of each server that has not come back: it is not ready in time, or has fewer ports than it once had.
+    /// Passes on the failed children of each server that has not come back: it is not ready in time, or has
+    /// fewer ports than it once had.
     pub(super) fn release_held_exits(&mut self, site: &mut Site) {
         for (server, held) in site.nodes.iter().zip(&mut self.held_exits) {
             let is_overdue = server.is_awaited && !server.is_ready;
@@ -122,7 +127,8 @@ impl Exits {
         }
     }
 
-    /// Returns when a supervisor starts a server again. After `settle` it backs off, since each start takes real time.
+    /// Returns when a supervisor starts a server again.
+    /// After `settle` it backs off, since each start takes real time.
     fn find_restart_time(&self, site: &Site, node: NodeId, end: ProcessEnd, now: Time) -> Time {
         if end == ProcessEnd::Exited(0) && !self.crashes.must_stay_up(node) {
             return now + RESTART_DELAY;
@@ -205,7 +211,8 @@ impl Servers {
         true
     }
 
-    /// Starts the server of the context's node in place of the present one, unless the node has started more often than this.
+    /// Starts the server of the context's node in place of the present one, unless the node has started more
+    /// often than this.
     pub(super) fn start_again(&mut self, start_count: u32, ctx: &mut NodeContext<'_>) {
         if self.site.run.startups[ctx.me().index()].start_count == start_count {
             self.site.machines.kill(ctx.me());
@@ -214,8 +221,8 @@ impl Servers {
     }
 }
 
-/// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon,
-/// and what a stop has ended may be a script, whose child is the server.
+/// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0
+/// may have left a daemon, and what a stop has ended may be a script, whose child is the server.
 pub(super) fn find_end_of_server(site: &Site, node: NodeId) -> Option<ProcessEnd> {
     let shell = site.machines.processes.get(&node).filter(|_| site.role_of(node).run.is_some())?;
     let status = shell.tracer.first_child_status().filter(|status| {
@@ -224,7 +231,8 @@ pub(super) fn find_end_of_server(site: &Site, node: NodeId) -> Option<ProcessEnd
     Some(to_process_end(Some(status)))
 }
 
-/// Returns whether `may_exit` covers an end. It covers no error of a command that never worked, and none of a role's last server.
+/// Returns whether `may_exit` covers an end.
+/// It covers no error of a command that never worked, and none of a role's last server.
 fn may_leave(site: &Site, node: NodeId, end: ProcessEnd) -> bool {
     let server = &site.nodes[node.index()];
     let has_never_worked = site.run.boot_time.is_none()
@@ -249,7 +257,8 @@ pub(super) fn is_fatal(site: &Site, end: ProcessEnd, node: NodeId) -> bool {
     is_crash && !site.machines.has_failed_disk(node) && site.machines.find_excuse(node, end).is_none()
 }
 
-/// Describes the first of these children that has crashed, in words that follow the name of its node or client.
+/// Describes the first of these children that has crashed, in words that follow the name of its node or
+/// client.
 pub(super) fn find_crashed_child(site: &Site, exits: &[ChildExit], node: NodeId) -> Option<String> {
     exits.iter().find_map(|exit| {
         let end =
@@ -258,8 +267,8 @@ pub(super) fn find_crashed_child(site: &Site, exits: &[ChildExit], node: NodeId)
     })
 }
 
-/// Returns whether the end of a child in the present step may explain a failure: it has crashed, or a port has closed with it.
-/// Servers also run probes and scripts, whose failures are normal.
+/// Returns whether the end of a child in the present step may explain a failure: it has crashed, or a port
+/// has closed with it. Servers also run probes and scripts, whose failures are normal.
 fn may_explain_failure(site: &Site, exit: &ChildExit, node: NodeId) -> bool {
     let server = &site.nodes[node.index()];
     let has_closed_port = || {

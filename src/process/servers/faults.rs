@@ -1,4 +1,5 @@
-//! The faults that the simulator leaves to this module: actions, cuts between clients and nodes, and the beginnings of stops and resets.
+//! The faults that the simulator leaves to this module: actions, cuts between clients and nodes, and the
+//! beginnings of stops and resets.
 
 use std::net::Ipv4Addr;
 
@@ -17,10 +18,12 @@ use crate::process::violations::ViolationKind;
 use crate::sim::fault::{Fault, FaultKind};
 
 impl Servers {
-    /// Puts the fault with this index on the agenda. If the servers carry it out, notes that it has had no effect yet.
+    /// Puts the fault with this index on the agenda.
+    /// If the servers carry it out, notes that it has had no effect yet.
     pub(super) fn schedule_fault(&mut self, index: usize) {
         let Fault { at, ref fault, .. } = self.site.faults.list[index];
-        // A reactive fault gets here later than in the scenario that repeats its run, but must have the same place.
+        // A reactive fault gets here later than in the scenario that repeats its run, but must have the same
+        // place.
         let mut send_timers = |nodes: &NodeSet, timer| {
             for node in nodes
                 .iter()

@@ -1,4 +1,5 @@
-//! Explains the errors of the built-in HTTP client, and finds those that show a mistake in the system file and not in the server.
+//! Explains the errors of the built-in HTTP client, and finds those that show a mistake in the system file
+//! and not in the server.
 
 use super::site::Site;
 use crate::base::text::printable;
@@ -11,7 +12,8 @@ use crate::process::line::{shorten, type_tag};
 use crate::process::violations::ViolationKind;
 use crate::workload::{Entry, Outcome, Reason};
 
-/// Quotes an error in words that follow the name of its request, and says which line of the file may be wrong.
+/// Quotes an error in words that follow the name of its request, and says which line of the file may be
+/// wrong.
 pub(super) fn describe_http_error(deployment: &Deployment, request: &Body, rejection: &Rejection) -> String {
     let parsed = HttpRequest::from_json(&request.text).zip(HttpError::of(&request.text, rejection));
     quote(rejection, parsed.and_then(|(request, error)| deployment.advise_on_error(&request, &error)))
@@ -49,8 +51,8 @@ fn count_successes(entry: &Entry<Body, Body>) -> usize {
     }
 }
 
-/// Returns whether the error of an operation shows a wrong template: a `keep` that has never found its value, or a request
-/// of a check that is always refused without any fault.
+/// Returns whether the error of an operation shows a wrong template: a `keep` that has never found its value,
+/// or a request of a check that is always refused without any fault.
 fn is_wrong_template(
     site: &Site,
     entry: &Entry<Body, Body>,

@@ -1,6 +1,7 @@
 //! Reduces the sentence of a check to the words that are the same in each run with the same failure.
 //!
-//! If too much is removed, two failures count as one. If too little is, one failure is reported many times, and shrinks badly.
+//! If too much is removed, two failures count as one.
+//! If too little is, one failure is reported many times, and shrinks badly.
 
 use std::sync::LazyLock;
 
@@ -14,14 +15,16 @@ use crate::workload::{Entry, Outcome};
 /// Maximum number of words of an identity.
 const MAX_WORDS: usize = 20;
 
-/// Minimum length of a text in a response that counts as an id, in bytes. Shorter ones are often states, such as "paid".
+/// Minimum length of a text in a response that counts as an id, in bytes.
+/// Shorter ones are often states, such as "paid".
 const MIN_ID_BYTES: usize = 8;
 
 /// Words that come and go with the number of items, or that stand in the place of a number.
 const VARIABLE_WORDS: &str =
     "an and or more other it they them their this these one none null nil nan inf true false ms us µs ns";
 
-/// Matches a quotation, a list or a map. An apostrophe begins no quotation, and a tag such as "[lost]" at the start is no list.
+/// Matches a quotation, a list or a map.
+/// An apostrophe begins no quotation, and a tag such as "[lost]" at the start is no list.
 static ENCLOSED: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(
         r#""(\\.|[^"\\])*"|(\B|\bb)'(\\.|[^'\\])*'|`[^`]*`|“[^”]*”|‘[^’]*’|[ =:(]\[[^\]]*\]|\{[^}]*\}"#,
@@ -29,7 +32,8 @@ static ENCLOSED: LazyLock<Regex> = LazyLock::new(|| {
     .expect("the expression is valid")
 });
 
-/// Returns the words that the requests and responses of a history have as data, such as the names of accounts.
+/// Returns the words that the requests and responses of a history have as data, such as the names of
+/// accounts.
 pub(super) fn list_data_words(history: &[Entry<Body, Body>]) -> IndexSet<String> {
     let mut words = IndexSet::default();
     let parse = |body: &Body| serde_json::from_str::<Value>(&body.text).unwrap_or_default();
@@ -55,7 +59,8 @@ fn collect_texts(value: &Value, min_bytes: usize, words: &mut IndexSet<String>) 
     }
 }
 
-/// Returns the distinct words of a sentence in the singular, without numbers, ids, quotations, lists and `data_words`.
+/// Returns the distinct words of a sentence in the singular, without numbers, ids, quotations, lists and
+/// `data_words`.
 pub(super) fn to_identity(sentence: &str, data_words: &IndexSet<String>) -> String {
     let sentence = sentence.to_lowercase();
     let identity = join_fixed_words(&ENCLOSED.replace_all(&sentence, " "), data_words);

@@ -1,4 +1,5 @@
-//! The check `latest_in`: each key is a register, whose final value is the id of a write that can have been the last.
+//! The check `latest_in`: each key is a register, whose final value is the id of a write that can have been
+//! the last.
 //!
 //! This module sees a history and the texts for the keys. It does not know where they come from.
 

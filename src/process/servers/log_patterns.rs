@@ -1,6 +1,7 @@
 //! Looks for the patterns of `[logs]` in each line that a server logs, whether or not anybody reads that log.
 //!
-//! A pattern may match a line as the server has written it, that line without its colours, or the line as reports show it.
+//! A pattern may match a line as the server has written it, that line without its colours, or the line as
+//! reports show it.
 
 use std::sync::{Arc, Mutex};
 
@@ -47,7 +48,8 @@ struct Matches {
     open_lines: IndexMap<NodeId, Vec<u8>>,
     /// Whether `write_line` gets such a piece next.
     is_continued: bool,
-    /// The lines that `write_line` gets changed, cut or in pieces, as they were written. Its next call tells their time.
+    /// The lines that `write_line` gets changed, cut or in pieces, as they were written.
+    /// Its next call tells their time.
     original_lines: Vec<(NodeId, String)>,
 }
 

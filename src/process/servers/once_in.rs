@@ -1,5 +1,5 @@
-//! The check `once_in`: a listing has each acknowledged write once, each write with an unknown outcome at most once, and no failed
-//! or deleted one.
+//! The check `once_in`: a listing has each acknowledged write once, each write with an unknown outcome at
+//! most once, and no failed or deleted one.
 //!
 //! This module sees a history and a text. It does not know where that text comes from.
 
@@ -113,7 +113,8 @@ impl Comparison<'_> {
         Some(Objection::Mismatch(Mismatch { text, identity, cited: vec![write.position], outlook }))
     }
 
-    /// Returns one write for each id. A command's load may send an id several times, and delete it with another request.
+    /// Returns one write for each id.
+    /// A command's load may send an id several times, and delete it with another request.
     fn merge_writes(&self) -> IndexMap<&str, Write> {
         let mut merged: IndexMap<&str, Write> = IndexMap::default();
         for write in self.writes {

@@ -16,7 +16,8 @@ pub(super) enum Aim {
 }
 
 impl Clients {
-    /// Counts an input that a client is about to get, and lets the faults that have waited for it hit that client.
+    /// Counts an input that a client is about to get, and lets the faults that have waited for it hit that
+    /// client.
     pub(super) fn aim_at_client(&mut self, site: &mut Site, index: usize, ctx: &NodeContext<'_>) {
         let now = ctx.host_time();
         let client = &self.list[index];

@@ -1,4 +1,5 @@
-//! Why requests of client programs had no success. A client may fail while a fault lasts, so this is reported only if it explains a result.
+//! Why requests of client programs had no success.
+//! A client may fail while a fault lasts, so this is reported only if it explains a result.
 
 use rumormill_core::internal::WarningKind;
 
@@ -16,10 +17,12 @@ use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::Warnings;
 use crate::workload::{Entry, Phase};
 
-/// Virtual time without faults after which a run ends, if requests have failed and no client has printed a response.
+/// Virtual time without faults after which a run ends, if requests have failed and no client has printed a
+/// response.
 const MAX_SILENCE: Span = Span::from_secs(10);
 
-/// Minimum number of failed requests of one type from which a warning concludes that the client cannot do them.
+/// Minimum number of failed requests of one type from which a warning concludes that the client cannot do
+/// them.
 const MIN_FAILURES_FOR_WARNING: u64 = 3;
 
 /// A request that has ended with an error, a timeout or the exit of its client.
@@ -69,7 +72,8 @@ pub(super) struct Outcomes {
 }
 
 impl Outcomes {
-    /// Returns a history in which each of the user's final requests has the node that served it, and not the one that was asked first.
+    /// Returns a history in which each of the user's final requests has the node that served it, and not the
+    /// one that was asked first.
     pub(super) fn with_serving_nodes(&self, history: &[Entry<Body, Body>]) -> Vec<Entry<Body, Body>> {
         let mut history = history.to_vec();
         let finals = history.iter_mut().filter(|entry| entry.phase == Phase::Final);
@@ -98,8 +102,8 @@ impl Outcomes {
 }
 
 impl Clients {
-    /// Returns whether no request has succeeded, and the first one failed before any fault. Then the test is set up wrongly, and waiting for
-    /// a recovery does not help.
+    /// Returns whether no request has succeeded, and the first one failed before any fault.
+    /// Then the test is set up wrongly, and waiting for a recovery does not help.
     pub(super) fn has_only_failed_without_faults(&self, site: &Site) -> bool {
         let is_before_faults = |at: Time| site.faults.list.iter().all(|fault| fault.at > at);
         self.outcomes.successes.is_empty()
@@ -159,7 +163,8 @@ impl Clients {
         site.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
     }
 
-    /// Returns the warnings about the clients of a run. `unanswered` has the nodes of the final requests that have failed.
+    /// Returns the warnings about the clients of a run.
+    /// `unanswered` has the nodes of the final requests that have failed.
     pub(super) fn explain_outcomes(&mut self, site: &mut Site, unanswered: &[NodeId]) -> Warnings {
         let log = std::mem::take(&mut self.outcomes.logs_of_failure).into_iter().next();
         let Outcomes { successes, failures, last_failures, exit_count, first_exit, .. } = &self.outcomes;

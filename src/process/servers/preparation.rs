@@ -1,4 +1,5 @@
-//! The commands of a system file that run alone, before any node: `requests` and `prepare`. Their results serve many runs.
+//! The commands of a system file that run alone, before any node: `requests` and `prepare`.
+//! Their results serve many runs.
 //!
 //! They are traced like all others, so they repeat, and change no real file.
 

@@ -1,4 +1,5 @@
-//! The start of servers: the wait until each role is ready and set up, and the same wait before the final reads.
+//! The start of servers: the wait until each role is ready and set up, and the same wait before the final
+//! reads.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -22,16 +23,19 @@ use crate::report::short::programs::describe_end;
 use crate::sim::Setup;
 use crate::sim::fault::{Fault, FaultKind};
 
-/// Virtual time before the first run of `--ready`. It grows by half after each failure, because a run may take much real time.
+/// Virtual time before the first run of `--ready`.
+/// It grows by half after each failure, because a run may take much real time.
 const FIRST_PROBE_DELAY: Span = Span::from_millis(100);
 
-/// Virtual time after which `--ready` runs again although it has not ended, unless its delay has grown beyond that.
+/// Virtual time after which `--ready` runs again although it has not ended, unless its delay has grown beyond
+/// that.
 const PROBE_TIMEOUT: Span = Span::from_secs(5);
 
 /// Maximum virtual time between two runs of `--ready`.
 const MAX_PROBE_DELAY: Span = Span::from_secs(60);
 
-/// Virtual time for which a server must have listened to count as ready without `--ready`. Many listen before they create or load their data.
+/// Virtual time for which a server must have listened to count as ready without `--ready`.
+/// Many listen before they create or load their data.
 const LISTENING_TIME: Span = Span::from_secs(1);
 
 /// Virtual time for which a server must run after an error and a restart to count as ready.
@@ -127,7 +131,8 @@ impl Readiness {
     pub(super) fn note_ready(&mut self, site: &mut Site, node: NodeId, now: Time) {
         let server = &mut site.nodes[node.index()];
         (server.is_ready, server.is_awaited, server.last_end) = (true, false, None);
-        // The first `ready` after a restart runs only when `settle` has ended, so its success says nothing about the time.
+        // The first `ready` after a restart runs only when `settle` has ended, so its success says nothing
+        // about the time.
         let has_blocked = now > self.recovering_since + PROBE_TIMEOUT;
         let is_late = server.failed_probe.is_some() || server.ready_at == Some(now) || has_blocked;
         if self.stage == Stage::Recovering && is_late {
@@ -146,8 +151,8 @@ impl Readiness {
         self.first_nodes.iter().copied().filter(is_unready).collect()
     }
 
-    /// Holds back the final requests until all actions have ended, the servers that were restarted are ready, and the
-    /// system has then had its time to settle.
+    /// Holds back the final requests until all actions have ended, the servers that were restarted are ready,
+    /// and the system has then had its time to settle.
     pub(super) fn await_end_of_faults(&mut self, site: &mut Site, now: Time) {
         if now >= site.timeline.recovery_deadline() {
             return;
@@ -522,7 +527,8 @@ fn awaited_nodes(site: &Site) -> Vec<NodeId> {
     (0..).map(NodeId).zip(&site.nodes).filter(|(_, server)| server.is_awaited).map(|(node, _)| node).collect()
 }
 
-/// Describes the first of these nodes, which has not got ready within `limit`. Returns the text, and the logs that explain it.
+/// Describes the first of these nodes, which has not got ready within `limit`.
+/// Returns the text, and the logs that explain it.
 pub(super) fn describe_unready(
     site: &Site,
     nodes: &[NodeId],

@@ -1,7 +1,7 @@
 //! The rule of recovery: what works without faults must work again at the end of a run.
 //!
-//! [`judge`] compares the end of a run with a [`Baseline`]. These modules hold plain data. They start no process,
-//! send no request, and do not know how long the system was given.
+//! [`judge`] compares the end of a run with a [`Baseline`]. These modules hold plain data.
+//! They start no process, send no request, and do not know how long the system was given.
 
 use crate::base::id::NodeId;
 use crate::deployment::http::HttpRequest;
@@ -195,7 +195,8 @@ impl Comparison<'_> {
         is_usual || (last.reply.is_decline() && self.may_lack_earlier_write(last.node))
     }
 
-    /// Returns whether a node has failed a series of the load's requests at once, although the faults had ended.
+    /// Returns whether a node has failed a series of the load's requests at once, although the faults had
+    /// ended.
     fn fails_new_requests(&self, node: NodeId) -> bool {
         let failures = self.requests.latest_on(node).take_while(|attempt| !attempt.is_served());
         let is_new = |attempt: &&Attempt| {
@@ -206,8 +207,8 @@ impl Comparison<'_> {
         failures.filter(is_new).count() >= MIN_SERIES
     }
 
-    /// Returns whether a node declines only requests that depend on a key, and that it has never served. A fault may
-    /// have failed the write that they need.
+    /// Returns whether a node declines only requests that depend on a key, and that it has never served.
+    /// A fault may have failed the write that they need.
     fn may_lack_earlier_write(&self, node: NodeId) -> bool {
         let attempts = &self.requests.attempts;
         let has_key =

@@ -25,7 +25,8 @@ use crate::process::virtual_time::stepped_process::ProcessFailure;
 use crate::report::error_lines::exit_cause;
 use crate::report::short::programs::describe_end;
 
-/// Parses a line of a client. Without a `type` it is the successful response to `request`. An error follows the client's name.
+/// Parses a line of a client. Without a `type` it is the successful response to `request`.
+/// An error follows the client's name.
 fn parse_client_line(
     judge: &dyn ErasedWorkload,
     request: &Body,

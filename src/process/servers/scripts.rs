@@ -1,7 +1,7 @@
 //! The scripts that run the commands of servers and clients. This module starts nothing, and knows no run.
 //!
-//! The first process of a server's node is a shell that reads scripts from its stdin. It starts the server and the tasks as its children,
-//! so they share the node's addresses and its disk.
+//! The first process of a server's node is a shell that reads scripts from its stdin.
+//! It starts the server and the tasks as its children, so they share the node's addresses and its disk.
 
 use std::path::Path;
 
@@ -66,12 +66,14 @@ impl Scripts {
         format!("{}\n{}\n", self.export_variables(node), start.unwrap_or_default())
     }
 
-    /// Returns what must precede a task, because the shell of its node may have started before another node moved.
+    /// Returns what must precede a task, because the shell of its node may have started before another node
+    /// moved.
     pub(super) fn update_variables(&self, node: NodeId) -> String {
         if self.subnet.has_moves() { self.export_variables(node) + "\n" } else { String::new() }
     }
 
-    /// Returns the script that runs a task in the background. It prints the task's output, and then a line with its end.
+    /// Returns the script that runs a task in the background.
+    /// It prints the task's output, and then a line with its end.
     pub(super) fn for_task(task: Task, command: &str) -> String {
         let (command, code) = (in_new_shell(command), task.code());
         match task {
@@ -88,7 +90,8 @@ impl Scripts {
         with_stderr_apart(&format!("{} </dev/null 2>&1 >&3 3>&-", in_new_shell(command)), Task::Check)
     }
 
-    /// Returns the script of a check. The quotes around the delimiter keep the history text, and no line of JSON equals it.
+    /// Returns the script of a check.
+    /// The quotes around the delimiter keep the history text, and no line of JSON equals it.
     pub(super) fn for_check(command: &str, history: &str, input: CheckInput) -> String {
         let stdin = match input {
             CheckInput::History => "\"$RUMORMILL_HISTORY\"",
@@ -109,7 +112,8 @@ impl Scripts {
         let command = format!("{}{arguments}", clients.run.as_deref().unwrap_or(":").trim_end());
         let start = match kind {
             ClientKind::Lines => with_exec(&command),
-            // The outer shell keeps stdin and stdout open, because their end would count as the end of the client.
+            // The outer shell keeps stdin and stdout open, because their end would count as the end of the
+            // client.
             ClientKind::Command => format!("{} </dev/null >&2; exit $?", in_new_shell(&command)),
         };
         format!("{} RUMORMILL_CLIENT=c{number}; {start}", self.export_variables(node))
@@ -141,7 +145,8 @@ impl Scripts {
     }
 }
 
-/// Returns the script of a task. What `run` prints comes at the end as its stderr, and what it writes to descriptor 3 is its stdout.
+/// Returns the script of a task.
+/// What `run` prints comes at the end as its stderr, and what it writes to descriptor 3 is its stdout.
 fn with_stderr_apart(run: &str, task: Task) -> String {
     let code = task.code();
     // A child in the background may keep stderr open, so sed does not wait for its end.
@@ -155,7 +160,8 @@ fn in_new_shell(command: &str) -> String {
     format!("{SHELL} -c {}", script_word(&with_exec(command)))
 }
 
-/// Lets a simple command replace its shell. A shell that waits costs stops, and prevents forking from a template.
+/// Lets a simple command replace its shell.
+/// A shell that waits costs stops, and prevents forking from a template.
 fn with_exec(command: &str) -> String {
     let first = command.split_whitespace().next().unwrap_or(":");
     let is_simple = !command.contains([';', '&', '|', '(', '\n'])
@@ -164,7 +170,8 @@ fn with_exec(command: &str) -> String {
     if is_simple { format!("exec {command}") } else { command.to_owned() }
 }
 
-/// Returns advice for a command that ended with a status of the shell's own, after a semicolon. Otherwise returns `None`.
+/// Returns advice for a command that ended with a status of the shell's own, after a semicolon.
+/// Otherwise returns `None`.
 pub(super) fn advise_on_shell_status(command: &str, status: i32) -> Option<String> {
     let first = command.split_whitespace().next().unwrap_or_default();
     if let Some(advice) =

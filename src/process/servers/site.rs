@@ -161,7 +161,8 @@ impl Site {
         self.deployment.has_clients_on_nodes()
     }
 
-    /// Returns where lines go that are not a server's own, so that the patterns of `[logs]` do not apply to them.
+    /// Returns where lines go that are not a server's own, so that the patterns of `[logs]` do not apply to
+    /// them.
     pub(super) fn remark_destination(&self, ctx: &NodeContext<'_>) -> Destination {
         let destination = self.run.stderr_destination(ctx);
         match &self.log_patterns {
@@ -208,7 +209,8 @@ impl Site {
         }
     }
 
-    /// Reports a problem that ends the run, with the logs that explain it. Later ones are its consequences, and are left out.
+    /// Reports a problem that ends the run, with the logs that explain it.
+    /// Later ones are its consequences, and are left out.
     pub(super) fn report_with_logs(
         &mut self,
         node: NodeId,

@@ -1,9 +1,9 @@
-//! Graceful stops of servers, for the fault `stop` and for rolling upgrades: the role's `stop_signal`, SIGKILL after a
-//! time of grace, and a new start.
+//! Graceful stops of servers, for the fault `stop` and for rolling upgrades: the role's `stop_signal`,
+//! SIGKILL after a time of grace, and a new start.
 //!
-//! The signal goes to the first process of the server. Once that has ended, each process gets it whose parent has
-//! ended, unless it has had it. So the signal reaches a server below a script once, and the server stops its
-//! workers in its own order.
+//! The signal goes to the first process of the server. Once that has ended, each process gets it whose parent
+//! has ended, unless it has had it. So the signal reaches a server below a script once, and the server stops
+//! its workers in its own order.
 
 use rumormill_core::internal::{ProcessEnd, Stop, WarningKind};
 
@@ -44,14 +44,16 @@ enum BadStop {
 }
 
 impl Servers {
-    /// Asks the server of the context's node to exit for its upgrade, unless a fault has replaced it meanwhile.
+    /// Asks the server of the context's node to exit for its upgrade, unless a fault has replaced it
+    /// meanwhile.
     pub(super) fn stop_for_upgrade(&mut self, ctx: &mut NodeContext<'_>) {
         if self.site.nodes[ctx.me().index()].is_stopping && self.can_stop(ctx.me()) {
             self.send_stop_signal(UPGRADE, Stop::DEFAULT_GRACE, None, ctx);
         }
     }
 
-    /// Carries out the `stop` of the context's node that began at this time. A pause of the node may have delayed it.
+    /// Carries out the `stop` of the context's node that began at this time.
+    /// A pause of the node may have delayed it.
     pub(super) fn stop_for_fault(&mut self, at: Time, ctx: &mut NodeContext<'_>) {
         let me = ctx.me();
         let found = self.site.faults.list.iter().enumerate().find_map(|(index, fault)| match &fault.fault {
@@ -123,7 +125,8 @@ impl Servers {
         }
     }
 
-    /// Kills the server of the context's node, unless it has exited or the node has started more often than this.
+    /// Kills the server of the context's node, unless it has exited or the node has started more often than
+    /// this.
     pub(super) fn end_grace(&mut self, start_count: u32, ctx: &mut NodeContext<'_>) {
         let me = ctx.me();
         if let Some(Shutdown { grace, .. }) = self.site.nodes[me.index()].shutdown

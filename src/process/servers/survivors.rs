@@ -1,7 +1,8 @@
-//! Keeps track of the client processes that have lived through faults, so that probes can ask whether they have recovered.
+//! Keeps track of the client processes that have lived through faults, so that probes can ask whether they
+//! have recovered.
 //!
-//! Final requests come from a new process with the same name, address and disk. A survivor that may be broken is frozen meanwhile: it gets
-//! no time and no packets, so it cannot change what the checks see.
+//! Final requests come from a new process with the same name, address and disk. A survivor that may be broken
+//! is frozen meanwhile: it gets no time and no packets, so it cannot change what the checks see.
 
 use rumormill_core::internal::{FaultTiming, ProgramFault, WarningKind, WarningTopic, describes_state};
 
@@ -31,8 +32,8 @@ pub(super) struct Activity {
     error: Option<ErrorCode>,
 }
 
-/// What a client process has done with each type of request that it has got. A library may have one connection for
-/// each type.
+/// What a client process has done with each type of request that it has got.
+/// A library may have one connection for each type.
 #[derive(Default)]
 pub(super) struct TypeRecords(IndexMap<String, TypeRecord>);
 
@@ -49,7 +50,8 @@ struct TypeRecord {
 #[derive(Default)]
 pub(super) struct Survivor {
     frozen: Option<ClientProcess>,
-    /// If the process owes the response to a request that has timed out: until when it may print that. It gets no request meanwhile.
+    /// If the process owes the response to a request that has timed out: until when it may print that.
+    /// It gets no request meanwhile.
     pub(super) late_until: Option<Time>,
     /// A process that was killed for its silence, until the next one shows whether the server is to blame.
     suspect: Option<HungProcess>,
@@ -140,7 +142,8 @@ impl Clients {
         if self.list[index].survivor.late_until.is_some() {
             return;
         }
-        // A frozen process keeps its connections, which a server may be short of. So without `must_recover` there must be a reason.
+        // A frozen process keeps its connections, which a server may be short of.
+        // So without `must_recover` there must be a reason.
         let node = self.list[index].node;
         let has_lost_server = site.list_faults_between(activity.asked_at, now).any(|fault| {
             matches!(&fault.fault, FaultKind::Kill(nodes) | FaultKind::Crash(nodes) if nodes.contains(node))
@@ -159,7 +162,8 @@ impl Clients {
         }
     }
 
-    /// Replaces the processes whose latest request has failed, so that a broken client is not taken for a broken server.
+    /// Replaces the processes whose latest request has failed, so that a broken client is not taken for a
+    /// broken server.
     pub(super) fn replace_failed_processes(&mut self, site: &mut Site, now: Time) {
         for index in 0..self.list.len() {
             let Some(process) = &self.list[index].process else { continue };
@@ -179,7 +183,8 @@ impl Clients {
         }
     }
 
-    /// Kills the frozen processes if a client's final request has waited in vain, or keeps failing. They may hold a lock that it needs.
+    /// Kills the frozen processes if a client's final request has waited in vain, or keeps failing.
+    /// They may hold a lock that it needs.
     pub(super) fn release_frozen_if_in_the_way(&mut self, site: &mut Site, index: usize, now: Time) {
         let activity = self.activity_of(index);
         if matches!(self.probe_target, Some(ProbeTarget::Client(_)))

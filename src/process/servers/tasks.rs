@@ -5,7 +5,8 @@ use crate::process::stderr::StderrLog;
 /// The line after which a task's script prints what the command has written to stderr.
 pub(super) const STDERR_MARK: &str = "rumormill-task-stderr";
 
-/// Begins the line with which a script reports the end of its task. The task's code and its exit status follow.
+/// Begins the line with which a script reports the end of its task.
+/// The task's code and its exit status follow.
 pub(super) const END_MARK: &str = "rumormill-task-ended";
 
 /// Maximum number of bytes of stdout that are kept of a task.
@@ -32,7 +33,8 @@ pub(super) struct TaskEnd {
 }
 
 impl TaskOutput {
-    /// Adds a line of the shell's stdout. Returns the task that it ends. If `keeps_stdout` says so of its code, that is another task's.
+    /// Adds a line of the shell's stdout. Returns the task that it ends.
+    /// If `keeps_stdout` says so of its code, that is another task's.
     pub(super) fn add(&mut self, line: &[u8], keeps_stdout: impl FnOnce(usize) -> bool) -> Option<TaskEnd> {
         let line = without_byte_order_mark(line);
         if let Some((code, status)) = parse_end(line) {
@@ -89,7 +91,8 @@ pub(super) fn is_mark(line: &[u8]) -> bool {
     line == STDERR_MARK.as_bytes() || parse_end(line).is_some()
 }
 
-/// Removes the mark with which some editors and runtimes begin a text. A command may print several files, so any line may have one.
+/// Removes the mark with which some editors and runtimes begin a text.
+/// A command may print several files, so any line may have one.
 pub(super) fn without_byte_order_mark(line: &[u8]) -> &[u8] {
     line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line)
 }

@@ -48,7 +48,8 @@ pub(super) enum Effect {
     Certain,
 }
 
-/// Returns the writes of a history in its order. With `of`, only requests of that type count as storing an id.
+/// Returns the writes of a history in its order.
+/// With `of`, only requests of that type count as storing an id.
 pub(super) fn list_writes(history: &[Entry<Body, Body>], of: Option<&str>, is_due: IsDue<'_>) -> Vec<Write> {
     history.iter().enumerate().filter_map(|(position, entry)| to_write(position, entry, of, is_due)).collect()
 }
@@ -105,7 +106,8 @@ fn to_write(
 }
 
 impl Fate {
-    /// Any write of a flow may be the one that puts its id into a listing, as with a draft that is then published.
+    /// Any write of a flow may be the one that puts its id into a listing, as with a draft that is then
+    /// published.
     fn after_write(self, effect: Effect) -> Fate {
         match (effect, self) {
             (Effect::Certain, _) => Fate::Stored,

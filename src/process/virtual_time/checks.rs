@@ -1,4 +1,5 @@
-//! The last steps of a run of servers: its final requests, and the examination by checks and probes that follows.
+//! The last steps of a run of servers: its final requests, and the examination by checks and probes that
+//! follows.
 
 use rumormill_core::internal::{EndedCluster, PastFaults, ProblemKind, Recovery, WarningKind, WarningTopic};
 
@@ -17,11 +18,13 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Digest, Setup};
 use crate::workload::{Entry, Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
 
-/// Maximum number of further nodes that get the requests of checks. Each follower that refuses uses up some of the time for recovery.
+/// Maximum number of further nodes that get the requests of checks.
+/// Each follower that refuses uses up some of the time for recovery.
 const MAX_FURTHER_READERS: usize = 8;
 
-/// Leaves only the final reads that go to the role of the clients, and adds the final requests of the user. Those begin at the
-/// first node, and their client moves on to others if it fails. Then the other nodes get the requests that checks read.
+/// Leaves only the final reads that go to the role of the clients, and adds the final requests of the user.
+/// Those begin at the first node, and their client moves on to others if it fails. Then the other nodes get
+/// the requests that checks read.
 pub(super) fn aim_final_requests(
     setup: &mut Setup<ExternalNode>,
     deployment: &Deployment,
@@ -78,7 +81,8 @@ pub(crate) struct EndedRun<'a> {
 /// What a check or a probe has found.
 pub(crate) struct CheckFailure {
     pub(crate) problem: Problem,
-    /// What tells this failure from others of its kind, and is the same in each run that has it. It may be empty.
+    /// What tells this failure from others of its kind, and is the same in each run that has it.
+    /// It may be empty.
     pub(crate) identity: String,
     /// The positions in the history of the operations that prove it.
     pub(crate) cited: Vec<usize>,
@@ -192,7 +196,8 @@ impl EndedRun<'_> {
         !self.past.faults.is_empty() || self.past.has_deviations
     }
 
-    /// Runs the same requests without faults, and then follows the plan. Returns `None` if that run ends early.
+    /// Runs the same requests without faults, and then follows the plan.
+    /// Returns `None` if that run ends early.
     pub(crate) fn run_control(&self, plan: &ControlPlan) -> Option<ControlHistory> {
         let mut scenario = self.to_plain_scenario();
         scenario.faults.retain(|fault| matches!(fault.fault, FaultKind::Join(_)));
@@ -224,7 +229,8 @@ impl EndedRun<'_> {
         PastFaults { members: members.without(&others), ..self.past.clone() }.excuses_outage(self.scenario)
     }
 
-    /// Returns whether a correct node may never get ready again, given what has happened to its role or to one that it starts after.
+    /// Returns whether a correct node may never get ready again, given what has happened to its role or to
+    /// one that it starts after.
     pub(crate) fn may_stay_unready(&self, node: NodeId, deployment: &Deployment) -> bool {
         let own = deployment.role_of(node);
         let earlier = deployment.role(own).after.iter().map(|name| deployment.find_role(Some(name)));
@@ -287,7 +293,8 @@ impl EndedRun<'_> {
         let history = self.state.lock().run().secrets.mask_responses(&cluster.history());
         let known_count = history.partition_point(|entry| entry.invoked.at <= timed.at);
         let mut evidence = self.judge.cite(&history[..known_count], &cited, nodes, timed.at);
-        // Unless a final request shows the problem, anything that has happened before the check may have caused it.
+        // Unless a final request shows the problem, anything that has happened before the check may have
+        // caused it.
         if !evidence.operations.iter().any(|operation| operation.is_final) {
             evidence.certain_at = timed.at;
         }

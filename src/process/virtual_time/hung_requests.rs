@@ -47,7 +47,8 @@ fn has_hung(entry: &Entry<Body, Body>) -> bool {
     }
 }
 
-/// Returns whether a request may only seem to have hung: a final request is repeated after each error, so quick errors add up.
+/// Returns whether a request may only seem to have hung: a final request is repeated after each error, so
+/// quick errors add up.
 pub(super) fn may_have_been_refused(entry: &Entry<Body, Body>) -> bool {
     entry.phase == Phase::Final
         && !matches!(entry.outcome, Outcome::Fail(Reason::TimedOut) | Outcome::Info(Reason::TimedOut))

@@ -1,4 +1,5 @@
-//! Steers a run that has an [`Inspection`](crate::process::inspection::Inspection): it lasts until the command has ended, and no longer.
+//! Steers a run that has an [`Inspection`](crate::process::inspection::Inspection): it lasts until the
+//! command has ended, and no longer.
 
 use rumormill_core::internal::{ProblemKind, Recovery, check_simulation};
 
@@ -33,7 +34,8 @@ pub(super) fn find_end(state: &SharedRunState, now: Time) -> Option<Problem> {
     is_over.then(|| Problem::new(ProblemKind::Interrupted, "the command of --exec has ended"))
 }
 
-/// Lets a run that has ended go on for its inspection, unless `find_stop` has a reason against that. Returns the inspection with its results.
+/// Lets a run that has ended go on for its inspection, unless `find_stop` has a reason against that.
+/// Returns the inspection with its results.
 pub(super) fn finish(
     sim: &mut Sim<'_, ExternalNode>,
     state: &SharedRunState,

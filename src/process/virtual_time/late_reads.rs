@@ -1,4 +1,5 @@
-//! Repeats the final reads of a built-in workload, in case a system only needs more time than the default of `settle`.
+//! Repeats the final reads of a built-in workload, in case a system only needs more time than the default of
+//! `settle`.
 
 use rumormill_core::internal::WarningKind;
 

@@ -1,6 +1,8 @@
-//! Finds out which check lists which type of writes, with one short run without faults for all runs of a command.
+//! Finds out which check lists which type of writes, with one short run without faults for all runs of a
+//! command.
 //!
-//! A run cannot tell that by itself: a check that lacks all writes of a type may have lost them, or may be for another type.
+//! A run cannot tell that by itself: a check that lacks all writes of a type may have lost them, or may be
+//! for another type.
 
 use std::sync::{Arc, Mutex};
 
@@ -68,8 +70,8 @@ impl ListedWrites {
 
     /// Returns whether the run has shown that the check with this name must list the writes of a type.
     ///
-    /// If they were acknowledged and no check lists them, all must. But a write with a key may only have been overwritten,
-    /// so it then belongs to `latest_in` alone.
+    /// If they were acknowledged and no check lists them, all must.
+    /// But a write with a key may only have been overwritten, so it then belongs to `latest_in` alone.
     pub(crate) fn belongs_to(
         &self,
         name: &str,
@@ -95,7 +97,8 @@ impl ListedWrites {
     }
 }
 
-/// Returns the run without faults for a scenario. It has the same nodes and settings, but nothing else of its seed.
+/// Returns the run without faults for a scenario.
+/// It has the same nodes and settings, but nothing else of its seed.
 pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment) -> Scenario {
     let scenario = with_drawn_system(scenario);
     let served = deployment.nodes_of(deployment.served_role(), &scenario.members());

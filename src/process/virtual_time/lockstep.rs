@@ -1,4 +1,5 @@
-//! A process that speaks the lockstep protocol: after each input it reports that it is done, and which timers it sets and cancels.
+//! A process that speaks the lockstep protocol: after each input it reports that it is done, and which timers
+//! it sets and cancels.
 
 use std::io;
 use std::sync::LazyLock;
@@ -27,7 +28,8 @@ mod pool;
 
 pub(super) use pool::LockstepPool;
 
-/// Returns environment variables that make the runtimes of many languages deterministic and quick to start. All nodes get the same values.
+/// Returns environment variables that make the runtimes of many languages deterministic and quick to start.
+/// All nodes get the same values.
 pub(super) fn deterministic_env() -> Vec<(&'static str, &'static str)> {
     vec![
         ("PYTHONHASHSEED", "0"),
@@ -41,8 +43,8 @@ pub(super) fn deterministic_env() -> Vec<(&'static str, &'static str)> {
     ]
 }
 
-/// JVM options that cut the startup time by a third: only the C1 compiler is used, with ten times the usual compile thresholds. Background
-/// compilation is off, because only one thread runs at a time.
+/// JVM options that cut the startup time by a third: only the C1 compiler is used, with ten times the usual
+/// compile thresholds. Background compilation is off, because only one thread runs at a time.
 static JAVA_OPTIONS: LazyLock<String> = LazyLock::new(|| {
     java::options("-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:-BackgroundCompilation")
 });
@@ -79,7 +81,8 @@ impl Lockstep {
 
     /// Sends the program an `init` that offers the lockstep protocol.
     ///
-    /// Returns `None` if the program declines, and otherwise `Some(can_reset)`: whether a later `init` resets the program's state.
+    /// Returns `None` if the program declines, and otherwise `Some(can_reset)`: whether a later `init` resets
+    /// the program's state.
     ///
     /// # Errors
     /// If the program cannot be started.
@@ -102,8 +105,9 @@ impl Lockstep {
         }
     }
 
-    /// Returns what a process that has just accepted lockstep wrote to stderr before it read `init`: all but the lines that a second `init`
-    /// causes. The program must be able to reset. Returns `None` if it fails at that second `init`.
+    /// Returns what a process that has just accepted lockstep wrote to stderr before it read `init`: all but
+    /// the lines that a second `init` causes. The program must be able to reset. Returns `None` if it fails
+    /// at that second `init`.
     fn find_startup_stderr(&mut self, members: &Members) -> Option<Vec<u8>> {
         let text = self.process.stderr_log.unassigned_text().to_vec();
         if text.is_empty() {
@@ -134,7 +138,8 @@ impl Lockstep {
         Ok(StepOutput { lines, packets: Vec::new(), timer_updates })
     }
 
-    /// Writes `input` to the program, and reads lines until `parse_terminator` accepts one. Returns the earlier lines and its result.
+    /// Writes `input` to the program, and reads lines until `parse_terminator` accepts one.
+    /// Returns the earlier lines and its result.
     fn exchange<T>(
         &mut self,
         mut input: &[u8],
@@ -142,7 +147,8 @@ impl Lockstep {
     ) -> Result<(Vec<Vec<u8>>, T), ProcessFailure> {
         let (mut timeout, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
         let (mut scanned_bytes, mut collected_bytes) = (0, 0);
-        // The loop goes on reading after stdin is closed, because the output may show why the program closed stdin.
+        // The loop goes on reading after stdin is closed, because the output may show why the program closed
+        // stdin.
         let mut is_stdin_closed = false;
         loop {
             match self.process.write_input(input) {
@@ -173,7 +179,8 @@ impl Lockstep {
                 self.process.read_output()
             });
             if let Err(failure) = result {
-                // Keep the output for the report: it may explain the failure, or contain the supervisor's spawn error.
+                // Keep the output for the report: it may explain the failure, or contain the supervisor's
+                // spawn error.
                 lines.push(std::mem::take(&mut self.process.output));
                 self.process.output = lines.join(&b'\n');
                 return Err(failure);
@@ -184,7 +191,8 @@ impl Lockstep {
         }
     }
 
-    /// Waits at most [`POLL_INTERVAL`] until stdout or stderr is readable. If `has_input`, a writable stdin also ends the wait.
+    /// Waits at most [`POLL_INTERVAL`] until stdout or stderr is readable.
+    /// If `has_input`, a writable stdin also ends the wait.
     fn wait_for_pipes(&self, has_input: bool) {
         let timeout = Timespec { tv_sec: 0, tv_nsec: POLL_INTERVAL.as_nanos() as i64 };
         let Process { stdin, stdout, stderr, .. } = &self.process;

@@ -1,5 +1,5 @@
-//! Nodes that speak the protocol of Maelstrom: each input is written to the node's process as a line of JSON, and the lines that it prints
-//! are the node's effects. This module does not know how a process is stepped.
+//! Nodes that speak the protocol of Maelstrom: each input is written to the node's process as a line of JSON,
+//! and the lines that it prints are the node's effects. This module does not know how a process is stepped.
 
 use std::sync::{Arc, Mutex};
 
@@ -55,13 +55,15 @@ pub(super) struct MessageNodes {
 /// What is kept for a node outside of its process. A start resets it, except for `last_started_at`.
 #[derive(Default)]
 struct MessageNode {
-    /// Bodies of the open requests to services, by id. If the node has forwarded a client's request, that client gets the response.
+    /// Bodies of the open requests to services, by id.
+    /// If the node has forwarded a client's request, that client gets the response.
     service_requests: IndexMap<u64, (Body, Option<ClientId>)>,
     /// Messages of the node to itself, by id.
     self_messages: IndexMap<u64, Body>,
     /// The last id in `service_requests` and `self_messages`.
     last_id: u64,
-    /// How far `continue_startup` has got. An answer first advances the stage in `RunState`, and this one follows after the step.
+    /// How far `continue_startup` has got.
+    /// An answer first advances the stage in `RunState`, and this one follows after the step.
     stage: StartupStage,
     /// Client requests that are buffered until the node has finished its startup.
     queued_requests: Vec<(ClientId, Body, Call)>,
@@ -115,7 +117,8 @@ impl Nodes for MessageNodes {
             Input::Timer(Timer::Own(id)) => {
                 self.send_line(TIMER_SENDER, &format!("{{\"type\":\"timer\",\"timer\":{id}}}"), ctx);
             }
-            // A traced program gets no timer messages: its sleeps and timeouts end when its clock is advanced.
+            // A traced program gets no timer messages: its sleeps and timeouts end when its clock is
+            // advanced.
             Input::Timer(Timer::Tick) => self.step(StepInput::Time, ctx),
             Input::Timer(Timer::Note(id)) => {
                 let Some(message) = node.self_messages.swap_remove(&id) else { return };
@@ -168,7 +171,8 @@ impl MessageNodes {
         })))
     }
 
-    /// Gives the program a message. In the lockstep protocol the line also carries the time and a seed for random choices.
+    /// Gives the program a message.
+    /// In the lockstep protocol the line also carries the time and a seed for random choices.
     fn send_line(&mut self, src: &str, body: &str, ctx: &mut NodeContext<'_>) {
         if self.machines.process(ctx.me()).is_none() {
             return self.step(StepInput::Time, ctx);
@@ -226,7 +230,8 @@ impl MessageNodes {
         }
     }
 
-    /// Parses and validates a line that the program has printed, and routes the message to a node, a service or a client.
+    /// Parses and validates a line that the program has printed, and routes the message to a node, a service
+    /// or a client.
     fn handle_line(&mut self, line: &[u8], ctx: &mut NodeContext<'_>) {
         let (me, run) = (ctx.me(), &mut self.run);
         if let Some(error) = guard::parse_spawn_error(line) {
@@ -255,7 +260,8 @@ impl MessageNodes {
                 node.self_messages.insert(node.last_id, message);
                 ctx.set_timer(Timer::Note(node.last_id), SELF_SEND_LATENCY);
             }
-            // If the node forwards a client's request, the service's response goes to that client. Unsupported requests are dropped.
+            // If the node forwards a client's request, the service's response goes to that client.
+            // Unsupported requests are dropped.
             Address::Service(service) => {
                 let request = parse_request(&body.text).filter(|request| service.answers(request));
                 let Some(request) = request else { return };
@@ -268,7 +274,8 @@ impl MessageNodes {
         }
     }
 
-    /// If a fault excuses the end of the node's program, starts it again after that fault. Returns whether one does.
+    /// If a fault excuses the end of the node's program, starts it again after that fault.
+    /// Returns whether one does.
     fn restart_if_excused(&mut self, end: ProcessEnd, ctx: &mut NodeContext<'_>) -> bool {
         let Some(excuse) = self.machines.find_excuse(ctx.me(), end) else { return false };
         self.run.incidents.excused_exits.push((ctx.me(), excuse.cause.describe()));

@@ -1,7 +1,7 @@
 //! The two clocks of a node that runs a traced program, as the `skew` faults of a run set them.
 //!
-//! The wall clock is the node's clock of the simulator, but it may go back before the start of the run. The monotonic clock runs at the
-//! same rate, and never jumps.
+//! The wall clock is the node's clock of the simulator, but it may go back before the start of the run.
+//! The monotonic clock runs at the same rate, and never jumps.
 
 use std::collections::BTreeMap;
 

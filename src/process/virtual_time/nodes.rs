@@ -1,5 +1,6 @@
-//! The two choices that a run of programs makes, each as a trait: what its nodes speak ([`Nodes`]), and how their processes are stepped
-//! ([`Machines`]). The modules `servers` and `traced` are reached only through them, so other platforms can leave both out.
+//! The two choices that a run of programs makes, each as a trait: what its nodes speak ([`Nodes`]), and how
+//! their processes are stepped ([`Machines`]). The modules `servers` and `traced` are reached only through
+//! them, so other platforms can leave both out.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -45,7 +46,8 @@ pub(crate) trait Nodes: Send {
 
     fn handle(&mut self, input: InputOf<ExternalNode>, ctx: &mut NodeContext<'_>);
 
-    /// Ends the run. Records the violations that only its end shows, and ends the processes that no node owns.
+    /// Ends the run.
+    /// Records the violations that only its end shows, and ends the processes that no node owns.
     fn finish(&mut self);
 
     /// Is called when a node with simulated sockets is killed or crashes.
@@ -69,7 +71,8 @@ pub(crate) trait Nodes: Send {
         None
     }
 
-    /// Returns the indices of the `listed` faults that the simulator leaves to the nodes, and that have had no effect.
+    /// Returns the indices of the `listed` faults that the simulator leaves to the nodes, and that have had
+    /// no effect.
     fn list_untouched_faults(&self, _listed: &[Fault]) -> Vec<usize> {
         Vec::new()
     }
@@ -80,9 +83,11 @@ pub(crate) trait Nodes: Send {
     }
 }
 
-/// The processes of all nodes of a run: in lockstep (`lockstep`), or traced (`traced`). A method with a context concerns its node.
+/// The processes of all nodes of a run: in lockstep (`lockstep`), or traced (`traced`).
+/// A method with a context concerns its node.
 ///
-/// The provided methods suit machines without simulated sockets and disks, of which nothing is known but their output.
+/// The provided methods suit machines without simulated sockets and disks, of which nothing is known but
+/// their output.
 pub(crate) trait Machines: Send {
     /// Gives the node a new process, which waits for its first input.
     fn start(&mut self, run: &mut RunState, ctx: &NodeContext<'_>) -> Result<(), StartError>;
@@ -90,8 +95,8 @@ pub(crate) trait Machines: Send {
     /// Returns the process of a node, unless it has failed or the node is down.
     fn process(&mut self, node: NodeId) -> Option<&mut Process>;
 
-    /// Sets the node's clocks, delivers the input, and returns the output once the program has handled it. Without a process, only the
-    /// sockets that the last one has left react.
+    /// Sets the node's clocks, delivers the input, and returns the output once the program has handled it.
+    /// Without a process, only the sockets that the last one has left react.
     fn step(&mut self, run: &mut RunState, input: StepInput<'_>, ctx: &mut NodeContext<'_>) -> StepResult;
 
     /// Describes the step in which a node's process has just failed, in words that follow the program's name.
@@ -108,13 +113,15 @@ pub(crate) trait Machines: Send {
     /// Ends the process of a node and its sockets. The peers are not told.
     fn crash(&mut self, _: NodeId) {}
 
-    /// Lets stalls hit the threads of the node's process. No node has to expect a message while it still handles `init`.
+    /// Lets stalls hit the threads of the node's process.
+    /// No node has to expect a message while it still handles `init`.
     fn allow_stalls(&mut self, _: NodeId) {}
 
     /// See [`Nodes::note_fault`].
     fn note_fault(&mut self, _: &Fault) {}
 
-    /// Returns the indices of the `listed` faults that the simulator leaves to the machines, and that have had no effect.
+    /// Returns the indices of the `listed` faults that the simulator leaves to the machines, and that have
+    /// had no effect.
     fn list_untouched_faults(&self, _listed: &[Fault]) -> Vec<usize> {
         Vec::new()
     }
@@ -134,7 +141,8 @@ pub(crate) trait Machines: Send {
         None
     }
 
-    /// Returns whether the failure of a step is the program's. If the system could not spawn it, records that.
+    /// Returns whether the failure of a step is the program's.
+    /// If the system could not spawn it, records that.
     fn is_to_blame(&mut self, run: &mut RunState, failure: ProcessFailure, ctx: &NodeContext<'_>) -> bool {
         // To exit is the right response to a failed sync. The node restarts at the end of the fault.
         let is_excused = failure == ProcessFailure::Ended && self.has_failed_disk(ctx.me());
@@ -162,7 +170,8 @@ pub(crate) trait Machines: Send {
     /// Runs the command of `--exec` with only the files of its node, unless it has begun.
     fn inspect_alone(&self, _: &mut RunState, _now: Time) {}
 
-    /// Returns the node that has stopped answering the requests of this history, with what its threads wait for.
+    /// Returns the node that has stopped answering the requests of this history, with what its threads wait
+    /// for.
     fn find_hang(&self, _: &RunState, _history: &[Entry<Body, Body>], _now: Time) -> Option<Hang> {
         None
     }
@@ -197,7 +206,8 @@ impl Machines for StartError {
     fn release(&mut self, _: NodeId) {}
 }
 
-/// The nodes of a run, as the simulator sees them. Passed to each node as its configuration. It is empty if the programs run in real time.
+/// The nodes of a run, as the simulator sees them. Passed to each node as its configuration.
+/// It is empty if the programs run in real time.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct SharedRunState {
     #[serde(skip)]
@@ -245,8 +255,8 @@ impl SharedRunState {
         self.lock().run().first_violation()
     }
 
-    /// Runs the check of recovery, unless a program has failed before. Violations during the check are not the run's: Maelstrom makes no
-    /// such check. The first of them must stop it, and a late response is none.
+    /// Runs the check of recovery, unless a program has failed before. Violations during the check are not
+    /// the run's: Maelstrom makes no such check. The first of them must stop it, and a late response is none.
     pub(super) fn check_recovery(&self, check: impl FnOnce() -> Recovery) -> Recovery {
         if self.first_violation().is_some() {
             return Recovery::default();

@@ -1,8 +1,8 @@
 //! Pins a run and its external programs to one processor.
 //!
-//! The simulator and its programs take turns. On one processor, each turn costs a context switch. On two processors, it costs a wake-up,
-//! which takes longer than most programs need for a line. Polling instead would slow the other processor if both are hardware threads of
-//! one core.
+//! The simulator and its programs take turns. On one processor, each turn costs a context switch. On two
+//! processors, it costs a wake-up, which takes longer than most programs need for a line. Polling instead
+//! would slow the other processor if both are hardware threads of one core.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,8 @@ use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity}
 
 use crate::process::read_clock;
 
-/// Time after which the operating system may choose another processor for a run, because the load of the processors changes.
+/// Time after which the operating system may choose another processor for a run, because the load of the
+/// processors changes.
 const REPIN_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A minimal sleep, which lets the kernel migrate the thread to another CPU when it wakes up.
@@ -26,13 +27,15 @@ pub(crate) struct PinnedCpu {
 }
 
 impl PinnedCpu {
-    /// Pins this thread to its current processor. Returns `None` if the affinity of the thread cannot be read.
+    /// Pins this thread to its current processor.
+    /// Returns `None` if the affinity of the thread cannot be read.
     pub(super) fn pin() -> Option<PinnedCpu> {
         let original_affinity = sched_getaffinity(None).ok()?;
         Some(PinnedCpu { cpu: pin_to_current_cpu(), original_affinity, pinned_at: read_clock() })
     }
 
-    /// Returns the CPU that this thread is pinned to. Every [`REPIN_INTERVAL`], the kernel first gets a chance to move the thread.
+    /// Returns the CPU that this thread is pinned to.
+    /// Every [`REPIN_INTERVAL`], the kernel first gets a chance to move the thread.
     pub(crate) fn cpu(&mut self) -> usize {
         if self.pinned_at.elapsed() > REPIN_INTERVAL {
             _ = sched_setaffinity(None, &self.original_affinity);
@@ -49,7 +52,8 @@ impl Drop for PinnedCpu {
     }
 }
 
-/// Pins this thread to its current processor, and returns the processor's number. A failure is ignored: it only slows the run.
+/// Pins this thread to its current processor, and returns the processor's number.
+/// A failure is ignored: it only slows the run.
 fn pin_to_current_cpu() -> usize {
     let cpu = sched_getcpu();
     _ = sched_setaffinity(None, &single_cpu(cpu));

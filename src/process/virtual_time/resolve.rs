@@ -1,4 +1,5 @@
-//! Writes out what a scenario leaves to its system file: the requests, their nodes, and the targets of random faults.
+//! Writes out what a scenario leaves to its system file: the requests, their nodes, and the targets of random
+//! faults.
 //!
 //! A run is that of the resolved scenario, so a saved failure needs neither `requests` nor `[faults]` again.
 
@@ -24,7 +25,8 @@ const MAX_REQUESTS: usize = 50_000;
 /// Runs the command of `requests` for a scenario and a number, and returns its lines.
 type PrintRequests<'a> = &'a dyn Fn(&str, &Scenario, u64) -> Result<Vec<Vec<u8>>, PreparationError>;
 
-/// Returns the scenario without anything left to draw. If there are no requests because of the error, no run must begin.
+/// Returns the scenario without anything left to draw.
+/// If there are no requests because of the error, no run must begin.
 ///
 /// `built_in` draws the requests of a built-in workload.
 pub(super) fn resolve(
@@ -127,7 +129,8 @@ fn list_requests(
     Ok((requests, finals))
 }
 
-/// Fails if a `once_in` has nothing to look for in a load that is shorter than was asked. A run would take that for a shrunk one, and only warn.
+/// Fails if a `once_in` has nothing to look for in a load that is shorter than was asked.
+/// A run would take that for a shrunk one, and only warn.
 fn require_writes(deployment: &Deployment, requests: &[Raw]) -> Result<(), PreparationError> {
     for (name, check) in &deployment.checks {
         if check.demand.is_about_writes()
@@ -169,7 +172,8 @@ pub(super) fn to_raw(request: &HttpRequest) -> Raw {
     to_saved_form(&request.to_json()).expect("the request comes from a template or a scenario")
 }
 
-/// Returns a request as it is read from a scenario. A saved scenario must give a client the same bytes, and must be readable.
+/// Returns a request as it is read from a scenario.
+/// A saved scenario must give a client the same bytes, and must be readable.
 fn to_saved_form(request: &str) -> Result<Raw, ScenarioError> {
     let document = Document::parse("", &format!("{{\"operations\": [{{\"request\": {request}}}]}}"))?;
     document.get("operations.0.request").expect("it has this key")

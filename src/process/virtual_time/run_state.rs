@@ -1,4 +1,5 @@
-//! What every run of programs keeps: the clocks and logs of its nodes, and what has gone wrong. It knows no process and no client.
+//! What every run of programs keeps: the clocks and logs of its nodes, and what has gone wrong.
+//! It knows no process and no client.
 
 use std::io;
 use std::sync::Arc;
@@ -39,12 +40,14 @@ pub(crate) struct RunState {
     pub(crate) startups: Vec<NodeStartup>,
     /// The clocks of each node, by index.
     clocks: Vec<NodeClock>,
-    /// For how long the nodes have run at time 0 of the scenario. `None` while servers start, which is before that time.
+    /// For how long the nodes have run at time 0 of the scenario.
+    /// `None` while servers start, which is before that time.
     pub(crate) boot_time: Option<Span>,
     /// What each node has logged before time 0, by index. Observers get it when the scenario begins.
     pub(crate) boot_logs: Vec<LogQueue>,
     pub(crate) violations: ViolationLog,
-    /// The clients' timeout, for reporting late responses. `None` if the scenario delays nodes, because then a node is not to blame.
+    /// The clients' timeout, for reporting late responses.
+    /// `None` if the scenario delays nodes, because then a node is not to blame.
     pub(super) client_timeout: Option<Span>,
     pub(crate) incidents: ProgramIncidents,
     /// The warnings of the checks and of the probes that follow them.
@@ -59,7 +62,8 @@ pub(crate) struct RunState {
     pub(super) shortage: Option<io::Error>,
     /// The log that the options `--log*` ask for, until the end of the run.
     pub(crate) log_sink: Option<Arc<dyn LogSink>>,
-    /// Number of bytes in all lines and packets that programs have sent so far, counted as for the limit on bytes in flight.
+    /// Number of bytes in all lines and packets that programs have sent so far, counted as for the limit on
+    /// bytes in flight.
     pub(super) sent_bytes: usize,
     /// The processor that the simulator and its programs share until the end of the run.
     pub(crate) processor: Option<PinnedCpu>,
@@ -73,9 +77,11 @@ pub(crate) struct NodeStartup {
     pub(super) stage: StartupStage,
 }
 
-/// Returns whether a late answer may be due to the run: to a pause, a stall or a slow disk, or to any fault of programs with disks.
+/// Returns whether a late answer may be due to the run: to a pause, a stall or a slow disk, or to any fault
+/// of programs with disks.
 ///
-/// Without disks, an answer that waited for a partition to end stays a violation, because it silences the node in Maelstrom.
+/// Without disks, an answer that waited for a partition to end stays a violation, because it silences the
+/// node in Maelstrom.
 fn may_delay_nodes(setup: &Setup<ExternalNode>, system: &System) -> bool {
     use FaultKind::{Aimed, Busy, Disk, KillChild, Lookups, Pause, Stall, Suspend};
     let is_delay = |fault: &Fault| {
@@ -130,7 +136,8 @@ impl RunState {
         }
     }
 
-    /// Counts a start of a node, and returns the number of its earlier ones. Fails once the run has lacked processes, files or memory.
+    /// Counts a start of a node, and returns the number of its earlier ones.
+    /// Fails once the run has lacked processes, files or memory.
     pub(super) fn count_start(&mut self, node: NodeId) -> Result<u32, StartError> {
         if let Some(shortage) = &self.shortage {
             return Err(StartError::repeating(shortage));
@@ -167,7 +174,8 @@ impl RunState {
         log_message(self.log_sink.as_deref(), self.to_scenario_time(ctx.host_time()), kind, ctx.me(), line);
     }
 
-    /// Logs the input of a step, and directs the stderr of its process. Returns the processor to which the process must move, if any.
+    /// Logs the input of a step, and directs the stderr of its process.
+    /// Returns the processor to which the process must move, if any.
     pub(super) fn begin_step(
         &mut self,
         process: &mut Process,
@@ -197,7 +205,8 @@ impl RunState {
         self.violations.add(ctx.me(), ctx.host_time(), kind, text);
     }
 
-    /// Records that a process could not be created for lack of resources. This is not a problem of the program.
+    /// Records that a process could not be created for lack of resources.
+    /// This is not a problem of the program.
     pub(crate) fn report_spawn_failure(&mut self, error: io::Error, ctx: &NodeContext<'_>) {
         self.report_violation(ViolationKind::NotStarted, format!("cannot be started: {error}"), ctx);
         self.shortage.get_or_insert(error);
@@ -209,7 +218,8 @@ impl RunState {
         self.incidents.quotes.extend(quote.filter(|quote| !quote.lines.is_empty()));
     }
 
-    /// Adds the evidence of the violations. One that has stopped the run knows its node, so its evidence replaces that of the simulator.
+    /// Adds the evidence of the violations.
+    /// One that has stopped the run knows its node, so its evidence replaces that of the simulator.
     pub(super) fn add_evidence_to(&self, summary: &mut Summary) {
         for (problem, evidence) in self.violations.evidence() {
             summary.set_evidence(problem, evidence);
@@ -217,7 +227,8 @@ impl RunState {
         self.blame_command_peers(summary);
     }
 
-    /// Makes the node that a failed command last talked to the offending one. A command may ignore the node that it was given.
+    /// Makes the node that a failed command last talked to the offending one.
+    /// A command may ignore the node that it was given.
     fn blame_command_peers(&self, summary: &mut Summary) {
         for problem in summary.problems.clone() {
             let Some(evidence) = summary.evidence_of(&problem) else { continue };

@@ -1,4 +1,5 @@
-//! Runs a scenario in virtual time with an external program in place of the built-in protocol, and judges the run in the same way.
+//! Runs a scenario in virtual time with an external program in place of the built-in protocol, and judges the
+//! run in the same way.
 
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
@@ -33,10 +34,12 @@ use crate::workload::broadcast::Broadcast;
 use crate::workload::counter::{GCounter, PnCounter};
 use crate::workload::g_set::GSet;
 
-/// Number of fork templates per node for which file descriptors are reserved. A template is a stopped process from which nodes are forked.
+/// Number of fork templates per node for which file descriptors are reserved.
+/// A template is a stopped process from which nodes are forked.
 const TEMPLATES_PER_NODE: u64 = 3;
 
-/// Maximum total size of a run's values, in bytes. Every read returns all values and the history keeps every read, so memory grows fast.
+/// Maximum total size of a run's values, in bytes.
+/// Every read returns all values and the history keeps every read, so memory grows fast.
 const MAX_READ_BYTES: usize = 16_000_000;
 
 /// Maximum number of clients with `--client`.
@@ -149,7 +152,8 @@ impl Protocol for ExternalProtocol {
     }
 }
 
-/// Returns whether programs have what a fault needs. Whether they are traced is known only once one has started.
+/// Returns whether programs have what a fault needs.
+/// Whether they are traced is known only once one has started.
 fn is_met(need: FaultNeed, system: &System) -> bool {
     match need {
         FaultNeed::VirtualTime | FaultNeed::Tracer => true,
@@ -160,7 +164,8 @@ fn is_met(need: FaultNeed, system: &System) -> bool {
     }
 }
 
-/// Rejects the workload `command` and pauses of clients without `--client`, and more client programs than can run.
+/// Rejects the workload `command` and pauses of clients without `--client`, and more client programs than can
+/// run.
 fn check_clients(scenario: &Scenario, system: &System, document: &Document) -> Result<(), ScenarioError> {
     const NEEDS_CLIENT: &str = "only the programs of --client can be paused or cut off; remove this fault";
     if system.file().is_none() && (scenario.system.is_some() || scenario.workload.name == REQUESTS) {
@@ -210,7 +215,8 @@ fn check_grace(scenario: &Scenario, system: &System) -> Result<(), ScenarioError
     })
 }
 
-/// Rejects bounds on figures that need events from built-in nodes. External programs do not report these events.
+/// Rejects bounds on figures that need events from built-in nodes.
+/// External programs do not report these events.
 fn check_bounds(
     scenario: &Scenario,
     judge: &dyn ErasedWorkload,
@@ -235,7 +241,8 @@ fn check_bounds(
 }
 
 impl ExternalProtocol {
-    /// Returns the scenario with all that a system file draws, and why its run cannot begin. `None` if there is no such file.
+    /// Returns the scenario with all that a system file draws, and why its run cannot begin.
+    /// `None` if there is no such file.
     pub(super) fn resolve_with_error(
         &self,
         scenario: &Scenario,
@@ -290,8 +297,8 @@ impl ExternalProtocol {
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count() + client_count);
         let template_files = TEMPLATES_PER_NODE * run_files;
         let limit = open_file_limit::raise_to_hard_limit() - rumormill_linux::system::count_spare_files();
-        // A scenario is observed a second time to compare the runs. Two forks would agree even if the startup of their template is not
-        // deterministic, so the second run starts its processes anew.
+        // A scenario is observed a second time to compare the runs. Two forks would agree even if the startup
+        // of their template is not deterministic, so the second run starts its processes anew.
         // The runs of a search are not compared, and there may be millions of them.
         let is_compared = observer.is_some()
             && extras.steering.is_none()
@@ -315,7 +322,8 @@ impl ExternalProtocol {
             && spawn_mode != SpawnMode::None
             && observer.as_mut().is_none_or(|observer| observer.reset())
         {
-            // Repeat the run while no other run is active: processes, files and memory may suffice for a single run.
+            // Repeat the run while no other run is active: processes, files and memory may suffice for a
+            // single run.
             let _permit = pool.file_semaphore.acquire(open_file_limit::ALL_FILES, available_files);
             result = run.run(observer);
         }

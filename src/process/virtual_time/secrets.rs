@@ -1,6 +1,8 @@
-//! Masks the passwords and tokens of the built-in HTTP client in all that a run shows: its events, its evidence and its quotes.
+//! Masks the passwords and tokens of the built-in HTTP client in all that a run shows: its events, its
+//! evidence and its quotes.
 //!
-//! Checks read the real responses. A mask is as long as its secret, so lengths and sequence numbers of packets stay right.
+//! Checks read the real responses.
+//! A mask is as long as its secret, so lengths and sequence numbers of packets stay right.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -26,7 +28,8 @@ const MIN_BYTES: usize = 4;
 /// Minimum length of the beginning or the end of a secret that is masked at the edge of a packet, in bytes.
 const MIN_PART_BYTES: usize = 6;
 
-/// Minimum length of the beginning or the end of a secret that is masked anywhere, in bytes. A quote may have been cut.
+/// Minimum length of the beginning or the end of a secret that is masked anywhere, in bytes.
+/// A quote may have been cut.
 const MIN_CUT_BYTES: usize = 12;
 
 /// The keys whose values are the data of a packet.
@@ -146,7 +149,8 @@ impl Secrets {
         }
     }
 
-    /// Passes the events of a run to an observer. They were held until now, because a token is sent before the client keeps it.
+    /// Passes the events of a run to an observer.
+    /// They were held until now, because a token is sent before the client keeps it.
     pub(super) fn replay(&self, events: Tracer<Vec<u8>>, observer: &mut dyn Observer) {
         let trace = events.finish().unwrap_or_default();
         let trace = String::from_utf8_lossy(&trace);

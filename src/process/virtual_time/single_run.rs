@@ -1,4 +1,5 @@
-//! The steps of one run of external programs: begin, simulate, judge the history, check the recovery, and explain the result.
+//! The steps of one run of external programs: begin, simulate, judge the history, check the recovery, and
+//! explain the result.
 //!
 //! The steps only collect findings. The module `verdict` decides what they mean together.
 
@@ -52,14 +53,15 @@ use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
 use crate::workload::{Outcome, Phase, Problem, Verdict};
 
-/// Time that a node has to replicate a value after acknowledging it. If the node crashes sooner, losing the value is forgiven.
+/// Time that a node has to replicate a value after acknowledging it.
+/// If the node crashes sooner, losing the value is forgiven.
 const REPLICATION_GRACE: Span = Span::from_secs(1);
 
 /// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
 const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
 
-/// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
-/// each line, so a livelock is found within seconds.
+/// Number of events at one virtual instant after which the simulator checks for a livelock.
+/// An external program needs some microseconds for each line, so a livelock is found within seconds.
 const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
 
 type Simulation<'a> = Sim<'a, ExternalNode>;
@@ -210,8 +212,8 @@ impl SingleRun<'_> {
         RunResult { summary, injection_points, shortage: shortage::take().or(shortage), secrets }
     }
 
-    /// Runs another scenario while this run waits, and then lets `action` ask its servers. Returns `None` if that
-    /// run ends early. `own_state` is that of this run.
+    /// Runs another scenario while this run waits, and then lets `action` ask its servers.
+    /// Returns `None` if that run ends early. `own_state` is that of this run.
     pub(super) fn run_beside<T>(
         &self,
         scenario: &Scenario,
@@ -292,13 +294,15 @@ impl SingleRun<'_> {
         Start { setup, reactor, driver, guard }
     }
 
-    /// Returns a driver without scripts if the run is one of a system file, whose failures remember their steps.
+    /// Returns a driver without scripts if the run is one of a system file, whose failures remember their
+    /// steps.
     fn new_step_recorder(&self) -> Option<SharedDriver> {
         self.scenario.system.as_ref()?;
         Some(to_driver(self.scenario, Vec::new(), Clients::Programs, None).with_log().into_shared())
     }
 
-    /// Runs the load, the faults and the final requests. The returned simulation can go on, and then reports to `next_observer`.
+    /// Runs the load, the faults and the final requests.
+    /// The returned simulation can go on, and then reports to `next_observer`.
     fn simulate<'n>(
         &self,
         start: Start,
@@ -313,7 +317,8 @@ impl SingleRun<'_> {
         let planned_count = setup.faults.len();
         let has_deviations = !setup.deviations.is_empty();
 
-        // External programs report no events, so the values that a node holds are derived from its messages and reads.
+        // External programs report no events, so the values that a node holds are derived from its messages
+        // and reads.
         let mut recorder = WithoutLogs(Recorder::for_page(Window::NONE));
         let mut traffic = scenario
             .measures_bytes()
@@ -364,7 +369,8 @@ impl SingleRun<'_> {
         points
     }
 
-    /// Returns what the workload's judge says about the history, with the figures of the run, and the warnings about its clients.
+    /// Returns what the workload's judge says about the history, with the figures of the run, and the
+    /// warnings about its clients.
     fn judge_history(&self, sim: &Simulation<'_>, run: &Simulated) -> (Summary, Warnings) {
         let ListedFaults { faults, untouched: mut untouched_faults, .. } =
             list_faults(sim, run.planned_count);
@@ -426,8 +432,8 @@ impl SingleRun<'_> {
         recovery
     }
 
-    /// Gives a system more time if its final reads are wrong, unless the user has chosen that time. Returns the
-    /// failures of programs in that time.
+    /// Gives a system more time if its final reads are wrong, unless the user has chosen that time.
+    /// Returns the failures of programs in that time.
     fn judge_late_reads(
         &self,
         sim: &mut Simulation<'_>,
@@ -532,7 +538,8 @@ impl SingleRun<'_> {
         incidents
     }
 
-    /// Returns whether the nodes never stop sending. This changes the state of the simulation, and so is the last use of it.
+    /// Returns whether the nodes never stop sending.
+    /// This changes the state of the simulation, and so is the last use of it.
     fn sends_forever(&self, mut sim: Simulation<'_>, run: &Simulated, recovery: &Recovery) -> bool {
         self.is_complete(run)
             && !self.system().has_client_programs()

@@ -23,17 +23,20 @@ use crate::report::error_lines::exit_cause;
 /// Maximum real time that a program may take to handle one input.
 pub(super) const STEP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Maximum real time that a program may take to start. It is generous, because many processes may start at once on a busy machine.
+/// Maximum real time that a program may take to start.
+/// It is generous, because many processes may start at once on a busy machine.
 pub(super) const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Maximum real time until a program answers its very first `init`, as in Maelstrom (init! in src/maelstrom/db.clj).
+/// Maximum real time until a program answers its very first `init`, as in Maelstrom (init! in
+/// src/maelstrom/db.clj).
 pub(super) const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum number of bytes that a program may print for one input.
 pub(super) const MAX_STEP_BYTES: usize = 16 * LONGEST_LINE;
 /// Maximum number of lines that a program may print for one input.
 pub(super) const MAX_STEP_LINES: usize = 100_000;
-/// Maximum number of lines and of bytes that a process may write to stderr for one input. So an endless log is found within seconds.
+/// Maximum number of lines and of bytes that a process may write to stderr for one input.
+/// So an endless log is found within seconds.
 const MAX_LOG_BURST: LogVolume = LogVolume { lines: 1_000_000, bytes: 128 << 20 };
 
 /// An amount of text on stderr.
@@ -43,7 +46,8 @@ pub(super) struct LogVolume {
     bytes: usize,
 }
 
-/// Maximum resident memory of a node, in KiB. The limit protects other programs on the machine from the OOM killer.
+/// Maximum resident memory of a node, in KiB.
+/// The limit protects other programs on the machine from the OOM killer.
 const MAX_RESIDENT_KIB: u64 = 2 << 20;
 
 /// `check_memory` reads the memory usage only once in this many calls, because reading is slow.
@@ -90,7 +94,8 @@ pub(crate) struct TimerUpdates {
     /// Timers to set, each with the time until it fires.
     pub(super) timers: Vec<(Timer, Span)>,
     pub(super) cancel: Vec<Timer>,
-    /// What is wrong with the `done` message, phrased to follow a subject. If set, no timer is set or cancelled.
+    /// What is wrong with the `done` message, phrased to follow a subject.
+    /// If set, no timer is set or cancelled.
     pub(super) error: Option<String>,
 }
 
@@ -180,7 +185,8 @@ impl Process {
         Ok(process)
     }
 
-    /// Checks from time to time whether the process exceeds its memory limit. Does nothing on systems without /proc.
+    /// Checks from time to time whether the process exceeds its memory limit.
+    /// Does nothing on systems without /proc.
     pub(super) fn check_memory(&mut self) -> Result<(), ProcessFailure> {
         self.check_memory_of(|process| Vec::from_iter(process.handle.pid()))
     }
@@ -209,7 +215,8 @@ impl Process {
         self.output.split(|byte| *byte == b'\n').find_map(guard::parse_spawn_error)
     }
 
-    /// Writes to stdin as much of `input` as fits without blocking. Returns the number of bytes, or `None` if stdin is closed.
+    /// Writes to stdin as much of `input` as fits without blocking.
+    /// Returns the number of bytes, or `None` if stdin is closed.
     pub(super) fn write_input(&mut self, input: &[u8]) -> Option<usize> {
         let mut written_bytes = 0;
         while written_bytes < input.len() {

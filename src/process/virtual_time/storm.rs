@@ -1,5 +1,5 @@
-//! Ends runs in which programs send ever more messages. Each message takes real time, so such a run would otherwise last for days,
-//! or exhaust the memory.
+//! Ends runs in which programs send ever more messages.
+//! Each message takes real time, so such a run would otherwise last for days, or exhaust the memory.
 
 use rumormill_core::internal::{count_in_flight, for_each_undelivered};
 use rumormill_linux::{MAX_BYTES_IN_FLIGHT, message_bytes};
@@ -18,10 +18,12 @@ const MESSAGES_PER_LINK: u64 = 8;
 /// Number of messages in flight that even the smallest run may have.
 const EXTRA_IN_FLIGHT: u64 = 10_000;
 
-/// Number of deliveries that are allowed per node and virtual second, in addition to the limit on messages in flight.
+/// Number of deliveries that are allowed per node and virtual second, in addition to the limit on messages in
+/// flight.
 const DELIVERIES_PER_NODE: u64 = 10_000;
 
-/// Number of bytes that programs may send between two measurements of the bytes in flight. A measurement visits every message.
+/// Number of bytes that programs may send between two measurements of the bytes in flight.
+/// A measurement visits every message.
 const BYTES_PER_MEASUREMENT: usize = MAX_BYTES_IN_FLIGHT / 32;
 
 /// The limits on the messages of one run.
@@ -80,7 +82,8 @@ impl MessageStormLimit {
         if now.since(self.window_start) >= Span::from_secs(1) {
             (self.window_start, self.delivered_before_window) = (now, delivered);
         }
-        // Messages that wait for a paused node have arrived, and a correct program may send any number of them.
+        // Messages that wait for a paused node have arrived, and a correct program may send any number of
+        // them.
         let in_flight = count_in_flight(sim) as u64;
         let max_in_flight = EXTRA_IN_FLIGHT + MESSAGES_PER_LINK * self.nodes.pow(2) * (invocations + 1);
         let max_deliveries = max_in_flight + DELIVERIES_PER_NODE * self.nodes;

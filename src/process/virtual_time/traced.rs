@@ -1,7 +1,8 @@
-//! Unchanged programs, which run under a [`Tracer`]. This folder and `servers` exist only where there is one: on Linux on x86-64.
+//! Unchanged programs, which run under a [`Tracer`].
+//! This folder and `servers` exist only where there is one: on Linux on x86-64.
 //!
-//! This file passes lines in and out of a process, and enforces the limits. The process has handled an input when no thread can continue.
-//! The nearest timeout of a thread then becomes a timer in the simulator.
+//! This file passes lines in and out of a process, and enforces the limits. The process has handled an input
+//! when no thread can continue. The nearest timeout of a thread then becomes a timer in the simulator.
 
 use std::time::Duration;
 
@@ -42,9 +43,11 @@ pub(super) use pool::start_probe;
 use fork_server::KeepAlive;
 use startup::{Invocation, Launch};
 
-/// Nanoseconds by which each input advances the program's clock, so that inputs of the same instant see different times.
+/// Nanoseconds by which each input advances the program's clock, so that inputs of the same instant see
+/// different times.
 const CLOCK_OFFSET_STEP_NANOS: u64 = 50;
-/// Number of clock steps after which the offset between the program's clock and the node's clock wraps around.
+/// Number of clock steps after which the offset between the program's clock and the node's clock wraps
+/// around.
 const CLOCK_OFFSET_COUNT: u64 = 1_000;
 
 /// More wake-ups than this in a second of virtual time, without any input, mean that the program is polling.
@@ -72,7 +75,8 @@ pub(crate) struct TracedProcess {
     has_waits_to_retry: bool,
     /// Whether something waits that is not the input of a step: a script in `pending_input`, or a reset.
     has_queued_input: bool,
-    /// Whether the next step only collects its input, because more of what has waited for the process may follow in the same instant.
+    /// Whether the next step only collects its input, because more of what has waited for the process may
+    /// follow in the same instant.
     is_collecting: bool,
     /// Whether input has been collected since the program last ran.
     has_backlog: bool,
@@ -104,7 +108,8 @@ impl TracedProcess {
         self.step_timeout = STARTUP_TIMEOUT;
     }
 
-    /// Lets blocked threads try again in the next step, because a process of another tracer may have released a lock.
+    /// Lets blocked threads try again in the next step, because a process of another tracer may have released
+    /// a lock.
     pub(crate) fn retry_waits(&mut self) {
         self.tracer.retry_waits();
         self.has_waits_to_retry = true;
@@ -153,7 +158,8 @@ impl TracedProcess {
         }
 
         self.process.log_burst = Default::default();
-        // The offset is never 0, because some event loops keep waiting if their deadline is exactly the current time.
+        // The offset is never 0, because some event loops keep waiting if their deadline is exactly the
+        // current time.
         let clock_offset = (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP_NANOS;
         let program_time = clocks.monotonic.as_nanos() + clock_offset;
         let timeout = &mut ProcessTimeout::start(self.step_timeout);
@@ -173,7 +179,8 @@ impl TracedProcess {
             self.wakeups_in_window = 0;
             self.tracer.on_input();
             self.run_until_idle(timeout)?;
-            // The sleeps of polling threads are extended while there is no input. `on_input` undid that, so some may be over now.
+            // The sleeps of polling threads are extended while there is no input.
+            // `on_input` undid that, so some may be over now.
             self.expire_deadlines(timeout)?;
         }
         if self.loop_watch.is_over_limit(&self.tracer, timeout.elapsed(), self.step_timeout) {
@@ -219,7 +226,8 @@ impl TracedProcess {
         TracedOutput { wake_up: Some(Span::from_nanos(1)), ..TracedOutput::default() }
     }
 
-    /// Makes all collected input readable, and runs the program. As on Linux, a call that finds input does not time out, however late it is.
+    /// Makes all collected input readable, and runs the program.
+    /// As on Linux, a call that finds input does not time out, however late it is.
     fn deliver_backlog(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
         self.write_pending_input()?;
         self.exchange_packets()?;
@@ -229,7 +237,8 @@ impl TracedProcess {
         self.run_until_idle(timeout)
     }
 
-    /// Handles each timeout or timer that is due, and runs the program after each. Fails if the program wakes up too often.
+    /// Handles each timeout or timer that is due, and runs the program after each.
+    /// Fails if the program wakes up too often.
     fn expire_deadlines(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
         while self.tracer.expire_next() {
             self.run_until_idle(timeout)?;
@@ -245,8 +254,8 @@ impl TracedProcess {
         Ok(())
     }
 
-    /// Runs the program until no thread can continue. Pipes are filled and emptied only while no thread runs, so their state is
-    /// the same in every run.
+    /// Runs the program until no thread can continue.
+    /// Pipes are filled and emptied only while no thread runs, so their state is the same in every run.
     fn run_until_idle(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
         loop {
             match self.tracer.run(LIMIT_CHECK_PERIOD) {

@@ -1,4 +1,5 @@
-//! Decides the verdict of a run of programs in virtual time. It sees only findings, and no process or simulation.
+//! Decides the verdict of a run of programs in virtual time.
+//! It sees only findings, and no process or simulation.
 
 use rumormill_core::internal::{Recovery, require_final_answers};
 
@@ -21,10 +22,11 @@ pub(super) struct Findings<'a> {
 }
 
 impl Findings<'_> {
-    /// Gives the judge's summary the verdict and the problems of the whole run. Returns warnings about the nodes that it leaves out.
+    /// Gives the judge's summary the verdict and the problems of the whole run.
+    /// Returns warnings about the nodes that it leaves out.
     ///
-    /// The first of these that has a problem decides, because it may have caused the others: the programs, the history, the recovery, and
-    /// the final answers.
+    /// The first of these that has a problem decides, because it may have caused the others: the programs,
+    /// the history, the recovery, and the final answers.
     pub(super) fn decide(self, summary: &mut Summary, scenario: &Scenario) -> Warnings {
         let Findings { abort_reason, mut violations, recovery, has_unfinished_checks } = self;
         if let Some(reason) = abort_reason {

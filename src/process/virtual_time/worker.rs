@@ -1,14 +1,16 @@
 //! A long-lived thread that answers requests one at a time.
 //!
-//! Some work is bound to a thread: a process is killed when the thread that started it ends, and ptrace accepts only the thread that
-//! attached. The threads that run simulations are short-lived, so they pass such work to a worker.
+//! Some work is bound to a thread: a process is killed when the thread that started it ends, and ptrace
+//! accepts only the thread that attached. The threads that run simulations are short-lived, so they pass such
+//! work to a worker.
 
 use std::io;
 use std::sync::mpsc::{Sender, channel};
 
 use crate::process::process_handle::spawn_io_thread;
 
-/// A handle to a thread that turns each request `Q` into a response `A`. The thread ends when the handle is dropped.
+/// A handle to a thread that turns each request `Q` into a response `A`.
+/// The thread ends when the handle is dropped.
 #[derive(Debug)]
 pub(super) struct Worker<Q, A>(Sender<(Q, Sender<A>)>);
 

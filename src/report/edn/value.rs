@@ -1,7 +1,7 @@
 //! Converts any valid JSON value from a client or node to EDN.
 //!
-//! The text is read character by character, because JSON has values that Rust's types lack: half of a surrogate pair, and numbers of
-//! any size.
+//! The text is read character by character, because JSON has values that Rust's types lack: half of a
+//! surrogate pair, and numbers of any size.
 
 use super::{Edn, truncate};
 
@@ -10,7 +10,8 @@ struct JsonToEdn<'a> {
     chars: std::iter::Peekable<std::str::Chars<'a>>,
 }
 
-/// Converts a JSON value as Maelstrom does: lists become vectors, and objects become maps with keywords as keys.
+/// Converts a JSON value as Maelstrom does: lists become vectors, and objects become maps with keywords as
+/// keys.
 pub(super) fn convert(json: &str) -> Edn {
     JsonToEdn { chars: json.chars().peekable() }.parse_value()
 }
@@ -133,7 +134,8 @@ fn push_escaped(c: char, edn: &mut String) {
         '\r' => edn.push_str("\\r"),
         '\t' => edn.push_str("\\t"),
         ' '..='~' => edn.push(c),
-        // Ask `Debug` whether `c` is invisible. Prepend `a`, because `Debug` would also escape a leading combining accent.
+        // Ask `Debug` whether `c` is invisible.
+        // Prepend `a`, because `Debug` would also escape a leading combining accent.
         c if format!("{:?}", format!("a{c}")).contains('\\') => {
             c.encode_utf16(&mut [0; 2]).iter().for_each(|unit| edn.push_str(&format!("\\u{unit:04x}")));
         }

@@ -1,4 +1,5 @@
-//! A protocol whose runs are logged. Commands repeat runs to explain or to check them, so only the first of equal runs is logged.
+//! A protocol whose runs are logged.
+//! Commands repeat runs to explain or to check them, so only the first of equal runs is logged.
 
 use std::sync::{Arc, Mutex, PoisonError};
 

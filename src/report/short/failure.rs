@@ -1,7 +1,7 @@
 //! The short report of a run that fails, misses an expectation or has no verdict.
 //!
-//! The cause comes first: a diagram of the evidence, and the error that a program wrote. A terminal shows the end of a report, so the
-//! verdict is repeated there with its sentence, above the commands.
+//! The cause comes first: a diagram of the evidence, and the error that a program wrote. A terminal shows the
+//! end of a report, so the verdict is repeated there with its sentence, above the commands.
 
 use std::time::Duration;
 
@@ -21,11 +21,13 @@ use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::workload::{Metric, Problem, Verdict};
 
-/// The length that the report of a small run aims at, in lines. Its diagram can show the whole failure, so it gets more room.
+/// The length that the report of a small run aims at, in lines.
+/// Its diagram can show the whole failure, so it gets more room.
 const SMALL_RUN_LINES: usize = 30;
 /// The length that the report of a large run aims at, in lines.
 pub(super) const LARGE_RUN_LINES: usize = 23;
-/// The length that the report of servers aims at, and up to which a quote grows, in lines. A terminal adds one for the time.
+/// The length that the report of servers aims at, and up to which a quote grows, in lines.
+/// A terminal adds one for the time.
 const MAX_REPORT_LINES: usize = 34;
 /// Minimum height of a diagram, in lines, however long the rest of the report is.
 pub(super) const MIN_DIAGRAM_LINES: usize = 8;
@@ -256,7 +258,8 @@ impl Report<'_> {
         Vec::from_iter(others.or_else(|| self.other_crash_row()))
     }
 
-    /// Returns words such as ", after a kill of n0" for the first line, if servers or processes have failed after faults.
+    /// Returns words such as ", after a kill of n0" for the first line, if servers or processes have failed
+    /// after faults.
     fn name_earlier_faults(&self) -> String {
         let faults = if self.is_about_programs() { self.fault_durations() } else { Vec::new() };
         sentence::format_cause(&match faults.len() {
@@ -265,7 +268,8 @@ impl Report<'_> {
         })
     }
 
-    /// Says which run the report is about: the first of many seeds, or what is left of a large run. It also counts lost values.
+    /// Says which run the report is about: the first of many seeds, or what is left of a large run.
+    /// It also counts lost values.
     fn describe_origin(&self, findings: &Findings<'_>) -> Vec<String> {
         let (scenario, summary) = findings.shrunk_from.unwrap_or((self.scenario, self.summary));
         let is_about_values = summary.problems.first().is_some_and(|problem| problem.value.is_some());
@@ -293,12 +297,14 @@ impl Report<'_> {
         })
     }
 
-    /// Returns whether the first problem has disturbed the run so much that the other findings only follow from it.
+    /// Returns whether the first problem has disturbed the run so much that the other findings only follow
+    /// from it.
     fn has_only_consequences(&self) -> bool {
         self.summary.aborts || self.summary.mutes || self.summary.stopped_at_failure()
     }
 
-    /// Describes each expectation that the scenario states and the run misses, in words that continue "expected".
+    /// Describes each expectation that the scenario states and the run misses, in words that continue
+    /// "expected".
     fn missed_expectations(&self) -> Vec<String> {
         let format = |name: &str, metric: Metric| {
             let figure = Figure::find(self.summary.metrics.iter().map(|(figure, _)| figure), name);
@@ -328,13 +334,15 @@ impl Report<'_> {
         texts
     }
 
-    /// Returns the warnings that may help to understand the result. That a pass would have proved little does not explain a failure.
+    /// Returns the warnings that may help to understand the result.
+    /// That a pass would have proved little does not explain a failure.
     pub(crate) fn relevant_warnings(&self) -> Vec<String> {
         warnings::to_lines(warnings::list_relevant(self.summary))
     }
 }
 
-/// Compares the sizes of a scenario before and after shrinking: "shrunk from 311 requests, 5 nodes to 1 request, 2 nodes".
+/// Compares the sizes of a scenario before and after shrinking: "shrunk from 311 requests, 5 nodes to 1
+/// request, 2 nodes".
 fn describe_shrinking(before: &Scenario, after: &Scenario) -> String {
     let (mut from, mut to) = (Vec::new(), Vec::new());
     for ((old_count, noun), (new_count, _)) in count_parts(before).into_iter().zip(count_parts(after)) {

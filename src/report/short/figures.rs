@@ -1,4 +1,5 @@
-//! The figures in the short report of a pass. The workload names its own, and each is shown only if its value says something.
+//! The figures in the short report of a pass.
+//! The workload names its own, and each is shown only if its value says something.
 
 use rumormill_core::internal::{FaultEffect, fault_effects, synopsis};
 
@@ -44,7 +45,8 @@ impl Report<'_> {
         self.summary.metric(name).and_then(Metric::as_f64)
     }
 
-    /// Returns the median and the maximum of a distribution, and the shares within the limits of `expect`; "" if all durations are zero.
+    /// Returns the median and the maximum of a distribution, and the shares within the limits of `expect`; ""
+    /// if all durations are zero.
     fn describe_durations(&self, name: &str) -> String {
         let quantile = |suffix: &str| self.figure(&format!("{name}_{suffix}"));
         let (Some(median), Some(max)) = (quantile("p50"), quantile("max").filter(|max| *max > 0.0)) else {
@@ -87,7 +89,8 @@ impl Report<'_> {
         }
     }
 
-    /// Gives the traffic in the workload's measure, or else per request, as Maelstrom does. Counts the messages that went astray.
+    /// Gives the traffic in the workload's measure, or else per request, as Maelstrom does.
+    /// Counts the messages that went astray.
     fn describe_messages(&self, own_rate: Option<(f64, &str)>) -> String {
         let Summary { counters, is_in_maelstrom, .. } = self.summary;
         let is_like_maelstrom = *is_in_maelstrom && self.scenario.profile == Profile::Maelstrom;

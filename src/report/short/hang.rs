@@ -1,4 +1,5 @@
-//! The rows of a short report about a node that has stopped answering: since when, what its threads wait for, and how to look closer.
+//! The rows of a short report about a node that has stopped answering: since when, what its threads wait for,
+//! and how to look closer.
 
 use rumormill_core::internal::{Hang, StackDump};
 
@@ -13,7 +14,8 @@ const LINE_CHARS: usize = 82;
 /// A wait that begins less than this after the time that was named last has no time of its own.
 const SAME_MOMENT: Span = Span::from_millis(100);
 
-/// Returns at most three lines. If the node cannot print its stacks, its waits may take the line of the command.
+/// Returns at most three lines.
+/// If the node cannot print its stacks, its waits may take the line of the command.
 pub(super) fn to_rows(summary: &Summary, run_command: Option<&str>) -> Vec<Row> {
     let Some(hang) = &summary.programs.hang else { return Vec::new() };
     let run_command = run_command.filter(|_| summary.programs.has_client_programs);

@@ -1,4 +1,5 @@
-//! The report of a recorded history: as text, as JSON, and for its page. Sentences and evidence are those of a run.
+//! The report of a recorded history: as text, as JSON, and for its page.
+//! Sentences and evidence are those of a run.
 
 use rumormill_core::internal::{Focus, Timeline};
 use serde::Serialize;
@@ -248,7 +249,8 @@ impl HistoryReport<'_> {
             .then(|| Row::text("in the file", &join_facts(places.iter().map(|(_, text)| text))))
     }
 
-    /// Counts the entries of the nemesis. For a failure, names the last one before it, if the file is in order.
+    /// Counts the entries of the nemesis.
+    /// For a failure, names the last one before it, if the file is in order.
     fn nemesis_row(&self) -> Option<Row> {
         let nemesis = &self.history.nemesis;
         let failure = self.cited().into_iter().filter_map(|cited| self.place_of(cited)).max();

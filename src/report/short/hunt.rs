@@ -19,7 +19,8 @@ use crate::workload::Verdict;
 /// Maximum number of tasks whose steps are shown.
 const MAX_SHOWN_TASKS: usize = 12;
 
-/// Returns the report. `diagram` is that of the first failure, `cost` is the time that the hunt took, and `commands` are rows for its end.
+/// Returns the report. `diagram` is that of the first failure, `cost` is the time that the hunt took, and
+/// `commands` are rows for its end.
 pub(crate) fn format_hunt(
     result: &HuntResult,
     diagram: &str,
@@ -278,7 +279,8 @@ fn join_names(names: &[&str]) -> String {
     }
 }
 
-/// Says which faults of the failures Maelstrom would never inject, and how to leave them out. `None` if there are none.
+/// Says which faults of the failures Maelstrom would never inject, and how to leave them out.
+/// `None` if there are none.
 pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<String> {
     let mut facts = Vec::new();
     for (number, finding) in (1..).zip(&result.failures) {

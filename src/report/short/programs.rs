@@ -1,4 +1,5 @@
-//! The part of a short report that quotes a program: how its process ended, its last input, and the error on its stderr.
+//! The part of a short report that quotes a program: how its process ended, its last input, and the error on
+//! its stderr.
 //!
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
@@ -19,16 +20,19 @@ pub(super) const MIN_QUOTED_LINES: usize = 5;
 pub(super) const MAX_QUOTED_LINES: usize = 12;
 /// Maximum number of quoted lines of stderr, for an error that the process survived.
 const MAX_SURVIVED_LINES: usize = 7;
-/// Maximum length of a quoted line, in characters. It is never wrapped, because that would garble a stack trace.
+/// Maximum length of a quoted line, in characters.
+/// It is never wrapped, because that would garble a stack trace.
 const MAX_QUOTED_CHARS: usize = 200;
 
 impl Report<'_> {
-    /// Returns whether a process has ended by itself, or had to be stopped, or whether a log explains the failure.
+    /// Returns whether a process has ended by itself, or had to be stopped, or whether a log explains the
+    /// failure.
     pub(crate) fn has_crash(&self) -> bool {
         !self.summary.programs.failures.is_empty() || !self.summary.programs.quotes.is_empty()
     }
 
-    /// Quotes the first process that has ended, or else the first error that came before the violation. Returns "" if there is neither.
+    /// Quotes the first process that has ended, or else the first error that came before the violation.
+    /// Returns "" if there is neither.
     pub(super) fn quote_program(&self, terminal: Terminal, max_lines: usize) -> String {
         let programs = &self.summary.programs;
         let mut screen = Screen::new(terminal);
@@ -79,7 +83,8 @@ impl Report<'_> {
             .find(|error| error.at.zip(certain_at).is_none_or(|(at, end)| at <= end))
     }
 
-    /// Returns the lines of stderr that the diagram need not repeat: those of the quoted error, and of processes that ended alike.
+    /// Returns the lines of stderr that the diagram need not repeat: those of the quoted error, and of
+    /// processes that ended alike.
     pub(super) fn quoted_lines(&self) -> Vec<String> {
         if let Some(LogQuote { lines, .. }) = self.list_quotes().first() {
             // The other lines of a server may be older than the fault, and the diagram shows their times.
@@ -94,7 +99,8 @@ impl Report<'_> {
         first.stderr.iter().chain(errors).cloned().collect()
     }
 
-    /// Returns the sentence for the verdict if the first problem is the end of the quoted process: "All 5 nodes exited with this error."
+    /// Returns the sentence for the verdict if the first problem is the end of the quoted process: "All 5
+    /// nodes exited with this error."
     pub(super) fn describe_crashes(&self) -> Option<String> {
         let failures = &self.summary.programs.failures;
         let first = failures.first().filter(|first| first.end != ProcessEnd::Stopped)?;

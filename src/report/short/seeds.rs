@@ -26,7 +26,8 @@ const MAX_NAMED_SEEDS: usize = 5;
 const NETWORK_EFFECTS: [(&str, &str); 2] =
     [("dropped_by_loss", "lost messages"), ("duplicates", "duplicates")];
 
-/// The labels of figures whose names need the glossary, as (name, label, words before the value, words after it).
+/// The labels of figures whose names need the glossary, as (name, label, words before the value, words after
+/// it).
 const FIGURE_LABELS: [(&str, &str, &str, &str); 8] = [
     ("time_to_all_max", "time to all", "slowest value: ", ""),
     ("time_to_answer_p99", "time to answer", "99 % within ", ""),
@@ -45,7 +46,8 @@ impl SeedResults {
         unreached.map(|(name, _)| format!("\"{name}\" held in no seed, so the test never reaches that state"))
     }
 
-    /// Says in how many seeds each kind of fault took effect, the most frequent first. Returns "" if there were no faults.
+    /// Says in how many seeds each kind of fault took effect, the most frequent first.
+    /// Returns "" if there were no faults.
     pub(crate) fn describe_faults(&self) -> String {
         let mut counts: Vec<(&str, u64)> =
             self.tally.fault_kinds.iter().map(|(name, count)| (name.as_str(), *count)).collect();
@@ -208,7 +210,8 @@ impl SeedsReport<'_> {
         }
     }
 
-    /// Returns a row with the median and the worst value of a figure. Returns `None` if it is always zero, or another column says more.
+    /// Returns a row with the median and the worst value of a figure.
+    /// Returns `None` if it is always zero, or another column says more.
     fn figure_row(&self, column: &Column, values: &[f64]) -> Option<Row> {
         let Quantiles { p50, worst, .. } =
             Quantiles::of(column, values).filter(|_| values.iter().any(|value| *value != 0.0))?;

@@ -1,7 +1,9 @@
-//! A replicated register that holds a small key-value store, by the protocol CASPaxos. It has no leader and no log.
+//! A replicated register that holds a small key-value store, by the protocol CASPaxos.
+//! It has no leader and no log.
 //!
-//! Any node serves requests, in a round of two phases. *Prepare*: a majority promises to refuse lower ballots, and returns its stores.
-//! *Accept*: the node applies the requests to the newest of these stores, and a majority saves the result.
+//! Any node serves requests, in a round of two phases. *Prepare*: a majority promises to refuse lower
+//! ballots, and returns its stores. *Accept*: the node applies the requests to the newest of these stores,
+//! and a majority saves the result.
 //!
 //! To see the tests find a bug, remove the `ctx.sync` before `Message::Accepted`.
 
@@ -150,7 +152,8 @@ impl Node for MyNode {
         &self.disk
     }
 
-    /// The simulator checks these after every event. The judge also checks that the responses are linearizable.
+    /// The simulator checks these after every event.
+    /// The judge also checks that the responses are linearizable.
     fn invariants() -> Invariants<Self> {
         Invariants::new().always("every majority has the last commit", Self::check_commit)
     }
@@ -205,7 +208,8 @@ impl MyNode {
         self.next_round(ctx);
     }
 
-    /// Sends to this node first. So a ballot is on disk before peers see it, and is not used again after a crash.
+    /// Sends to this node first.
+    /// So a ballot is on disk before peers see it, and is not used again after a crash.
     fn broadcast(&mut self, message: Message, ctx: &mut Context<'_, Self>) {
         for node in [ctx.me()].into_iter().chain(ctx.peers()) {
             self.send(node, message.clone(), ctx);

@@ -1,4 +1,5 @@
-//! Three ways to test a node: a cluster that the test controls, every combination of a few faults, and random storms.
+//! Three ways to test a node: a cluster that the test controls, every combination of a few faults, and random
+//! storms.
 
 use my_node::MyNode;
 

@@ -298,7 +298,8 @@ fn figures_of_random_runs_match_their_traces() {
     }
 }
 
-/// The cases that were wrong before: what a node does after it has left, and what others do long after a node has returned or joined.
+/// The cases that were wrong before: what a node does after it has left, and what others do long after a node
+/// has returned or joined.
 #[test]
 fn false_alarms_count_only_between_live_nodes() {
     let run = |protocol: Value, leaves: u32, faults: Value| {

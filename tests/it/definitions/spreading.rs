@@ -18,8 +18,8 @@ struct Spread {
 }
 
 impl Spread {
-    /// Returns the time from `from` until the last node had the value. For a node that went down or was paused after the first node had the value,
-    /// the time begins when it runs again.
+    /// Returns the time from `from` until the last node had the value. For a node that went down or was
+    /// paused after the first node had the value, the time begins when it runs again.
     fn time_to_all(&self, from: u64, nodes: &BTreeSet<String>) -> Option<u64> {
         let first = self.arrivals.values().map(|(time, _)| *time).min()?;
         let time = |node: &String| {
@@ -43,7 +43,8 @@ fn removed_nodes(run: &Run) -> BTreeSet<String> {
     faults.flat_map(|line| kinds.iter().flat_map(|kind| names(&line["what"]["fault"][*kind]))).collect()
 }
 
-/// Computes the figures in bytes: the length of the line that `rumormill serve` prints for each message, with the end of the line.
+/// Computes the figures in bytes: the length of the line that `rumormill serve` prints for each message, with
+/// the end of the line.
 fn bytes(run: &Run, values: usize) -> BTreeMap<String, Value> {
     let (mut sent, mut of_node) = (0, BTreeMap::<&str, u64>::new());
     for (line, text_of_line) in run.lines.iter().zip(run.trace.lines()) {

@@ -14,7 +14,8 @@ use unicode_width::UnicodeWidthStr as _;
 
 use crate::support::few_or_many;
 
-/// A register that answers at once, and copies writes around a ring. Each message and log line names its chain and its place in it.
+/// A register that answers at once, and copies writes around a ring.
+/// Each message and log line names its chain and its place in it.
 pub(super) struct Ring {
     keys: BTreeMap<Value, Value>,
     chains: u32,

@@ -24,7 +24,8 @@ pub(super) enum Message {
     Ack { number: u8 },
 }
 
-/// A list whose items are sent until they are acknowledged. It wrongly keeps them in the order of their arrival.
+/// A list whose items are sent until they are acknowledged.
+/// It wrongly keeps them in the order of their arrival.
 pub(super) struct List {
     items: Vec<u8>,
     unacknowledged: BTreeSet<(u8, NodeId)>,
@@ -80,8 +81,8 @@ impl Node for List {
     }
 }
 
-/// Appends this many items through n0. If the replicas then differ, returns the items of the first one that has
-/// them in another order, and the items whose arrivals there the diagram shows.
+/// Appends this many items through n0. If the replicas then differ, returns the items of the first one that
+/// has them in another order, and the items whose arrivals there the diagram shows.
 fn compare_orders(nodes: u32, item_count: u8, seed: u64) -> Option<[Vec<u8>; 2]> {
     let append = |item: u8| {
         let at = format!("{}ms", 200 * u32::from(item));

@@ -96,7 +96,8 @@ impl Script {
     }
 
     fn draw(&self, focus: &Focus, width: usize, lines: usize) -> String {
-        // `expect!` removes the common indentation of all lines. A first line without indentation prevents that.
+        // `expect!` removes the common indentation of all lines.
+        // A first line without indentation prevents that.
         format!(
             ".\n{}",
             draw_diagram(&self.timeline, focus, DiagramStyle { width, lines, ..DiagramStyle::default() })

@@ -1,4 +1,5 @@
-//! Compares the exact answers with published values and with an enumeration of all possible runs, and checks edge cases.
+//! Compares the exact answers with published values and with an enumeration of all possible runs, and checks
+//! edge cases.
 
 mod enumeration;
 
@@ -262,7 +263,8 @@ fn rounds_to_all_equal_those_of_complete_runs_if_all_complete() {
 
 #[test]
 fn long_tails_are_computed_or_omitted() {
-    // In each round one push is sent, and 999 of 1000 are lost. So with 2 nodes the number of rounds is geometric.
+    // In each round one push is sent, and 999 of 1000 are lost.
+    // So with 2 nodes the number of rounds is geometric.
     let rounds = exact(Mode::Push, 2, 1, 3, 0.999).rounds_to_all.unwrap();
     assert!((rounds.mean - 1_000.0).abs() < 1e-6 && (rounds.variance - 999_000.0).abs() < 1e-2, "{rounds:?}");
     assert_eq!((rounds.p50, rounds.p90, rounds.p99), (693, 2_302, 4_603));
@@ -314,8 +316,8 @@ proptest! {
         prop_assert!(lossless <= most * (1.0 + 1e-11) + 1e-18, "{lossless} {most}");
     }
 
-    /// Reversing time turns pushes into pulls: a node misses the source with the same probability with which the source would miss it. Both
-    /// messages of a pull must arrive.
+    /// Reversing time turns pushes into pulls: a node misses the source with the same probability with which
+    /// the source would miss it. Both messages of a pull must arrive.
     #[test]
     fn pull_misses_a_node_with_the_probability_of_push(
         nodes in 2..few_or_many(60, 80), fanout in 0..8_u64, rounds in 0..10_u32, loss in 0.0..=1.0_f64,

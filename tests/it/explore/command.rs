@@ -118,7 +118,8 @@ fn it_reports_the_number_of_missing_runs() {
     assert_eq!((one.code, one.row("missing")), (0, expected.as_str()), "{one:?}");
     let cut = explore(&workspace, &format!("{repaired} --budget 0s"));
     assert!(cut.code == 2 && cut.row("missing").contains("was not made; give a longer --budget"), "{cut:?}");
-    // One of two nodes sends one message, which can be duplicated. It detects that no further deviation is possible.
+    // One of two nodes sends one message, which can be duplicated.
+    // It detects that no further deviation is possible.
     let whole = explore(&workspace, "--kinds duplicate --set nodes=2 --deviations 1");
     assert!(whole.stdout.contains("closed at 2     no run has this many deviations"), "{whole:?}");
 }

@@ -1,4 +1,5 @@
-//! Histories that people and their scripts write: what is ignored or assumed is named, and what is ambiguous is refused.
+//! Histories that people and their scripts write: what is ignored or assumed is named, and what is ambiguous
+//! is refused.
 
 use std::io::Read as _;
 

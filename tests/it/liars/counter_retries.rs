@@ -26,7 +26,8 @@ pub(crate) enum Message {
 /// The mistake.
 pub(crate) const COUNTS_RETRIES: u8 = 1;
 
-/// Sends each add to all nodes, and retries until it is acknowledged. The correct node recognizes a retried add by its number.
+/// Sends each add to all nodes, and retries until it is acknowledged.
+/// The correct node recognizes a retried add by its number.
 pub(crate) struct FaultyRetries {
     lie: u8,
     sum: i64,

@@ -1,7 +1,8 @@
-//! A faulty node for the judge of counters: it expects more from a key-value service than the service guarantees.
+//! A faulty node for the judge of counters: it expects more from a key-value service than the service
+//! guarantees.
 //!
-//! All nodes share one sum in `seq-kv`. The correct node changes it with `cas`, and writes a new value before it reads, because reads may be
-//! stale.
+//! All nodes share one sum in `seq-kv`. The correct node changes it with `cas`, and writes a new value before
+//! it reads, because reads may be stale.
 
 use std::collections::BTreeMap;
 

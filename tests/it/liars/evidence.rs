@@ -1,7 +1,7 @@
 //! Checks the evidence for the mistakes of a liar against the events of its run.
 //!
-//! Evidence is sound if the judge still finds the problem when it is told only the outcomes of the cited operations, as far as they were
-//! known at `certain_at`.
+//! Evidence is sound if the judge still finds the problem when it is told only the outcomes of the cited
+//! operations, as far as they were known at `certain_at`.
 
 use std::collections::BTreeMap;
 
@@ -96,7 +96,8 @@ pub(super) fn check<N: Liar>() {
     }
 }
 
-/// Returns whether operations alone can prove the problem. Others depend on faults, or on every add of the run.
+/// Returns whether operations alone can prove the problem.
+/// Others depend on faults, or on every add of the run.
 fn can_be_rejudged(problem: &Problem) -> bool {
     !["ghost listed", "unacceptable"].contains(&&*problem.kind) && !problem.kind.starts_with("panic")
 }
@@ -142,7 +143,8 @@ impl<W: Workload> Operations<W> {
         }
     }
 
-    /// Judges the run up to `certain_at`. A request that is not cited gets no response, unless it failed: so it may explain anything.
+    /// Judges the run up to `certain_at`.
+    /// A request that is not cited gets no response, unless it failed: so it may explain anything.
     fn judge_cited(&self, scenario: &Scenario, evidence: &Evidence) -> Vec<Problem> {
         let mut history = Vec::new();
         for (index, (entry, effect)) in &self.entries {
@@ -173,7 +175,8 @@ impl<W: Workload> Operations<W> {
     }
 }
 
-/// Checks that the order respects real time and the rules of a register, and that the misfit cannot be its next step.
+/// Checks that the order respects real time and the rules of a register, and that the misfit cannot be its
+/// next step.
 fn check_order(proof: &LinearizabilityProof, case: &str) {
     let mut value = "null";
     for (position, step) in proof.order.iter().enumerate() {
@@ -195,7 +198,8 @@ fn check_order(proof: &LinearizabilityProof, case: &str) {
     }
 }
 
-/// Returns what a register with `value` holds after an operation, or `None` if the operation's response is impossible.
+/// Returns what a register with `value` holds after an operation, or `None` if the operation's response is
+/// impossible.
 fn apply(operation: &CitedOperation, value: &str) -> Option<String> {
     let body = operation.request.as_ref().unwrap();
     let tag = body.read::<serde_json::Value>().unwrap()["type"].as_str().unwrap().to_owned();

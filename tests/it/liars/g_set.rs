@@ -1,4 +1,5 @@
-//! A faulty node for the judge of sets: it acknowledges elements before they are on disk, and a crash loses them.
+//! A faulty node for the judge of sets: it acknowledges elements before they are on disk, and a crash loses
+//! them.
 
 use rumormill::node::{Call, Context, Node};
 use rumormill::time::Span;
@@ -18,8 +19,8 @@ pub(crate) enum Message {
 /// The mistake.
 pub(crate) const ACKNOWLEDGES_EARLY: u8 = 1;
 
-/// Writes new elements to its disk twice a second, and then sends its whole set to all nodes. The correct node acknowledges an element
-/// when it is on disk.
+/// Writes new elements to its disk twice a second, and then sends its whole set to all nodes.
+/// The correct node acknowledges an element when it is on disk.
 pub(crate) struct FaultySet {
     lie: u8,
     /// Elements that are not on disk yet, with the requests to acknowledge then.

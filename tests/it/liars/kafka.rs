@@ -28,7 +28,8 @@ const NEVER_ANSWERS: u8 = 7;
 const ANSWERS_ANOTHER: u8 = 8;
 const COMMITS_MORE: u8 = 9;
 
-/// n0 holds all logs, and the others forward their requests to it. Most mistakes happen with one request of five.
+/// n0 holds all logs, and the others forward their requests to it.
+/// Most mistakes happen with one request of five.
 pub(crate) struct FaultyLog {
     lie: u8,
     logs: BTreeMap<String, Entries>,

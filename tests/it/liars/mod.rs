@@ -1,8 +1,9 @@
 //! Judges catch nodes that break their rules.
 //!
-//! A liar is a node that can make one of several mistakes on purpose. Each file here has the liars of a workload. This module runs them in
-//! storms: the correct node must pass, the judge must report each mistake and nothing else, and the failure must shrink to a small
-//! scenario. It does not know how a node makes a mistake.
+//! A liar is a node that can make one of several mistakes on purpose. Each file here has the liars of a
+//! workload. This module runs them in storms: the correct node must pass, the judge must report each mistake
+//! and nothing else, and the failure must shrink to a small scenario. It does not know how a node makes a
+//! mistake.
 
 use rumormill::node::Node;
 use rumormill::run::{Summary, of, read};
@@ -67,7 +68,8 @@ pub(crate) const NO_LIE: u8 = 0;
 pub(crate) struct Mistake {
     lie: u8,
     name: &'static str,
-    /// Texts of which the report contains one. Empty if the judge cannot see the mistake: then the verdict must be unknown.
+    /// Texts of which the report contains one.
+    /// Empty if the judge cannot see the mistake: then the verdict must be unknown.
     reported: &'static [&'static str],
 }
 
@@ -143,8 +145,8 @@ fn check_reports<N: Liar>() {
     }
 }
 
-/// Checks that the failure of each mistake shrinks, starting from a storm of 20 seconds. The result must be small and deterministic, and the
-/// correct node must pass it.
+/// Checks that the failure of each mistake shrinks, starting from a storm of 20 seconds.
+/// The result must be small and deterministic, and the correct node must pass it.
 fn check_shrinking<N: Liar>() {
     let protocol = of::<N>();
     let read =
@@ -179,7 +181,8 @@ fn check_shrinking<N: Liar>() {
         assert_eq!(summary.digest, run(smallest).digest, "{}", shown());
         assert_eq!(summary.fingerprint(smallest).as_deref(), Some(fingerprint.as_str()), "{}", shown());
 
-        // If the correct node acknowledged no request in the short run, there is nothing to judge, and its verdict is unknown.
+        // If the correct node acknowledged no request in the short run, there is nothing to judge, and its
+        // verdict is unknown.
         let summary = run(&Scenario { protocol: correct.clone(), ..smallest.clone() });
         let has_nothing_to_judge = summary.metric("acknowledged") == Some(Metric::Count(0));
         let expected = if has_nothing_to_judge { Verdict::Unknown } else { Verdict::Pass };

@@ -1,4 +1,5 @@
-//! A key-value store that answers rightly, but does not recover from a crash that comes after the last request.
+//! A key-value store that answers rightly, but does not recover from a crash that comes after the last
+//! request.
 
 use std::collections::BTreeMap;
 

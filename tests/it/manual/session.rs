@@ -1,4 +1,5 @@
-//! Runs the commands of a page from top to bottom, as a reader would, and compares their output with the page.
+//! Runs the commands of a page from top to bottom, as a reader would, and compares their output with the
+//! page.
 //!
 //! UPDATE_EXPECT=1 writes the new output into the page, and the drawings that it makes into docs/images.
 
@@ -8,7 +9,8 @@ use super::blocks::{Comparison, Kind, parse_blocks, read};
 use crate::program::{CommandOutput, Workspace, fixed_command, program, search_path};
 use crate::support::root;
 
-/// A reader's shell. It begins in a folder with the examples, and keeps its working directory between commands.
+/// A reader's shell.
+/// It begins in a folder with the examples, and keeps its working directory between commands.
 pub(crate) struct Session {
     workspace: Workspace,
     /// Shell code that runs before each command.

@@ -1,4 +1,5 @@
-//! The profile "maelstrom": each node handles one message at a time, and others wait in its queue. Printing takes a little time.
+//! The profile "maelstrom": each node handles one message at a time, and others wait in its queue.
+//! Printing takes a little time.
 
 use rumormill::sim::network::Profile;
 

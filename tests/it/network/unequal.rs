@@ -1,5 +1,5 @@
-//! Sizes of values, groups of nodes, a graph and latencies for each seed, shared uplinks, and the limit on messages. Each result is calculated
-//! in its test.
+//! Sizes of values, groups of nodes, a graph and latencies for each seed, shared uplinks, and the limit on
+//! messages. Each result is calculated in its test.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,8 @@ use serde_json::{Value, json};
 
 use crate::program::{BASIC_TRACING, Workspace, skip_without};
 
-/// Returns a scenario in which n0 floods one value along a line of 11 nodes without retries, with `changes` merged in.
+/// Returns a scenario in which n0 floods one value along a line of 11 nodes without retries, with `changes`
+/// merged in.
 fn flood(changes: &Value) -> Value {
     let mut scenario = json!({
         "name": "x", "nodes": 11, "topology": "line", "protocol": { "flood": { "retry": null } }, "bytes": true,
@@ -311,7 +312,8 @@ fn a_message_of_the_longest_size_arrives_and_a_longer_one_does_not() {
 
 #[test]
 fn phi_8_removes_a_member_after_18_seconds_with_exponential_intervals() {
-    // The checks are 1 s apart, like the heartbeats, and the last heartbeat was sent up to 1 s before the crash.
+    // The checks are 1 s apart, like the heartbeats, and the last heartbeat was sent up to 1 s before the
+    // crash.
     for (model, silence) in [("exponential", 8.0 * std::f64::consts::LN_10), ("normal", 1.561)] {
         for seed in 0..5 {
             let (summary, log) = run(&json!({

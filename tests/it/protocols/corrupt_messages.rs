@@ -60,7 +60,8 @@ fn corrupt(json: &mut Value, stream: &mut Stream) {
     }
 }
 
-/// Runs a cluster whose network corrupts and drops messages. Asserts that nodes accept some corrupt messages, and do not panic.
+/// Runs a cluster whose network corrupts and drops messages.
+/// Asserts that nodes accept some corrupt messages, and do not panic.
 fn run_with_corrupt_messages<N: Node<Workload: Workload>>(name: &str, settings: &Value) {
     let (protocol, text) = scenario(name, settings);
     let setup = read(protocol, "x", &text).unwrap().setup::<N>();

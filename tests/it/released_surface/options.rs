@@ -58,7 +58,8 @@ impl Options {
         }
     }
 
-    /// Finds options that have begun to take another value: `run --json storm.json` would have no scenario then.
+    /// Finds options that have begun to take another value: `run --json storm.json` would have no scenario
+    /// then.
     fn check_value_count(&self, words: &[&str]) -> Option<String> {
         let at = words.iter().position(|word| word.starts_with('-') && *word != "--")?;
         let command = words[..at].first().map_or(Some(&self.0), |name| self.0.find_subcommand(name))?;
@@ -71,7 +72,8 @@ impl Options {
     }
 }
 
-/// Command lines for each argument of a command. Each has several candidates, of which the first that clap accepts is listed.
+/// Command lines for each argument of a command.
+/// Each has several candidates, of which the first that clap accepts is listed.
 fn lines<'a>(name: &str, arguments: impl Iterator<Item = &'a Arg>) -> Vec<Vec<String>> {
     let (mut lines, mut before) = (Vec::new(), 0);
     for argument in arguments {
@@ -101,7 +103,8 @@ fn spellings(option: &Arg) -> Vec<String> {
     long.map(|long| format!("--{long}")).chain(short.map(|short| format!("-{short}"))).collect()
 }
 
-/// Returns the candidates for each value of an argument: one for each that clap knows, or else several for any value.
+/// Returns the candidates for each value of an argument: one for each that clap knows, or else several for
+/// any value.
 fn values(argument: &Arg) -> Vec<Vec<String>> {
     if !argument.get_action().takes_values() {
         return vec![vec![String::new()]];

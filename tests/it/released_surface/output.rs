@@ -1,4 +1,5 @@
-//! Exit codes and output: the scripts of all releases are run, and the files that they leave are listed by their keys.
+//! Exit codes and output: the scripts of all releases are run, and the files that they leave are listed by
+//! their keys.
 //!
 //! It knows no format. A key with its type is an entry, whichever value it has.
 
@@ -9,7 +10,8 @@ use serde_json::{Deserializer, Map, Value};
 
 use crate::program::Workspace;
 
-/// Keys whose values scripts compare with: words, and the numbers of formats. The value is listed in place of its type.
+/// Keys whose values scripts compare with: words, and the numbers of formats.
+/// The value is listed in place of its type.
 const WORDS: [&str; 12] = [
     "class",
     "decided",
@@ -106,7 +108,8 @@ fn list_keys(value: &Value, path: &str, found: &mut BTreeSet<String>) {
     found.insert(format!("{path} {kind}"));
 }
 
-/// Leaves out entries that others imply: types of objects and arrays with content, and null beside another type.
+/// Leaves out entries that others imply: types of objects and arrays with content, and null beside another
+/// type.
 pub(super) fn concise(found: &BTreeSet<String>) -> Vec<String> {
     let is_implied = |entry: &&String| match entry.rsplit_once(' ') {
         Some((path, "object")) => !entries_with_prefix(found, &format!("{path}.")).is_empty(),

@@ -1,4 +1,5 @@
-//! Names that the program itself checks, not clap: protocols, workloads, built-in scenarios, kinds of faults, figures.
+//! Names that the program itself checks, not clap: protocols, workloads, built-in scenarios, kinds of faults,
+//! figures.
 //!
 //! An entry is a command line. It is run, not looked up, so hidden aliases count.
 

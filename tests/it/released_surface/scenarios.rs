@@ -1,6 +1,7 @@
 //! Keys and words of scenario files, from their schema, and the figures that `expect` knows.
 //!
-//! An entry is a part of a scenario. It is read, not looked up, so aliases that the schema does not show count.
+//! An entry is a part of a scenario.
+//! It is read, not looked up, so aliases that the schema does not show count.
 
 use rumormill::figure::Figure;
 use rumormill::protocol::{self, Protocols, schema};
@@ -73,7 +74,8 @@ impl Scenarios {
         given
     }
 
-    /// Lists the figures of each workload behind a protocol and the workload. The first also has the figures of every run.
+    /// Lists the figures of each workload behind a protocol and the workload.
+    /// The first also has the figures of every run.
     pub(super) fn figures(&self) -> Vec<String> {
         let mut figures = Vec::new();
         for named in self.0.one_for_each_workload() {

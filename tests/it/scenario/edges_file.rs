@@ -1,4 +1,5 @@
-//! The table of links that `edges` names: its memory, and what errors say about files that a stranger's scenario names.
+//! The table of links that `edges` names: its memory, and what errors say about files that a stranger's
+//! scenario names.
 
 #[cfg(unix)]
 use std::os::unix::fs::symlink;

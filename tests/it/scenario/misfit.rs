@@ -27,7 +27,8 @@ fn check(contents: impl AsRef<[u8]>) -> CommandOutput {
     Workspace::with("s.json", contents).run(["check", "s.json"])
 }
 
-/// Replaces a part of the valid file. Returns a description if the message does not have this beginning and these parts.
+/// Replaces a part of the valid file.
+/// Returns a description if the message does not have this beginning and these parts.
 fn check_edit((part, other, begins, parts): &(&str, &str, &str, &[&str])) -> Option<String> {
     assert_eq!(GOOD.matches(part).count(), 1, "{part} is in the good file once");
     check_error(GOOD.replace(part, other), &format!("{part} -> {other}"), begins, parts)

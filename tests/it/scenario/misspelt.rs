@@ -1,7 +1,8 @@
-//! Misspells each key and word of the format once. The message must have the position, the allowed words and a suggestion.
+//! Misspells each key and word of the format once.
+//! The message must have the position, the allowed words and a suggestion.
 //!
-//! The words come from the JSON Schema, so that no new one can be forgotten: `everything.json` must use each of them first. The expected
-//! positions come from a separate parser.
+//! The words come from the JSON Schema, so that no new one can be forgotten: `everything.json` must use each
+//! of them first. The expected positions come from a separate parser.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -253,7 +254,8 @@ fn sites(schema: &Value) -> BTreeMap<String, Site> {
     sites
 }
 
-/// Returns each key of the schema: its JSON pointer there, a scenario that uses it, and its path in that scenario.
+/// Returns each key of the schema: its JSON pointer there, a scenario that uses it, and its path in that
+/// scenario.
 pub(super) fn key_uses(schema: &Value) -> Vec<(String, String, String)> {
     let to_use = |(pointer, site): (String, Site)| match site.spot {
         Location::Key(path) => Some((pointer, site.text, path)),
@@ -408,7 +410,8 @@ fn walk(root: &Value, pointer: &str, value: &Value, path: &str, uses: &mut Vec<(
     }
 }
 
-/// Returns whether a value matches this part of the schema. It only looks as deep as needed to distinguish the choices.
+/// Returns whether a value matches this part of the schema.
+/// It only looks as deep as needed to distinguish the choices.
 fn fits(root: &Value, pointer: &str, value: &Value) -> bool {
     let (pointer, schema) = resolve(root, pointer);
     let of_type = |name: &Value| match name.as_str() {
@@ -433,7 +436,8 @@ fn fits(root: &Value, pointer: &str, value: &Value) -> bool {
             .is_none_or(|all| (0..all.len()).any(|at| fits(root, &format!("{pointer}/{word}/{at}"), value)))
 }
 
-/// Returns the words that are allowed in place of a key or word: the keys of its object, or the other choices.
+/// Returns the words that are allowed in place of a key or word: the keys of its object, or the other
+/// choices.
 fn siblings<'a>(root: &'a Value, pointer: &str) -> BTreeSet<&'a str> {
     let words = |schema: &'a Value| {
         let keys = schema["properties"].as_object().into_iter().flatten().map(|(key, _)| key.as_str());

@@ -1,4 +1,5 @@
-//! A whole search: it starts from the evidence, runs no candidate twice, and keeps its result sound although it checks only that.
+//! A whole search: it starts from the evidence, runs no candidate twice, and keeps its result sound although
+//! it checks only that.
 
 use std::sync::Mutex;
 
@@ -21,7 +22,8 @@ use crate::liars::lin_kv::FaultyKv;
 use crate::liars::membership::FaultyDetector;
 use crate::program::Workspace;
 
-/// A protocol that keeps the scenarios of its runs without a digest, which are those of candidates and controls.
+/// A protocol that keeps the scenarios of its runs without a digest, which are those of candidates and
+/// controls.
 struct Watched {
     protocol: &'static dyn Protocol,
     runs: Mutex<Vec<Scenario>>,

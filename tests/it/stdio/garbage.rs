@@ -1,8 +1,8 @@
 //! The node handles each possible line by the rules, and garbage does not affect how it handles later lines.
 //!
-//! The rules are implemented a second time, as [`Model`]: it parses lines with serde_json alone, and predicts each answer, each count and
-//! each change of state. The lines are mutated valid ones. A second node only gets the lines that change something according to the model,
-//! and must have the same state at the end.
+//! The rules are implemented a second time, as [`Model`]: it parses lines with serde_json alone, and predicts
+//! each answer, each count and each change of state. The lines are mutated valid ones. A second node only
+//! gets the lines that change something according to the model, and must have the same state at the end.
 
 use std::sync::LazyLock;
 
@@ -285,7 +285,8 @@ impl Model {
         let (rumors, broadcasts) = (self.rumors, self.broadcasts);
         let each = if broadcasts == 0 { 0.0 } else { rumors as f64 / broadcasts as f64 };
         let known = self.values.len();
-        // Rust prints floats in the shortest form that parses to the same value, and whole ones without a fraction.
+        // Rust prints floats in the shortest form that parses to the same value, and whole ones without a
+        // fraction.
         format!(
             "{{\"type\": \"gossip_stats_ok\", \"broadcasts_received\": {broadcasts}, \"gossip_messages_sent\": {rumors}, \
              \"messages_per_op\": {each}, \"unique_messages\": {known}"
@@ -320,7 +321,8 @@ impl Pieces {
         join(&self.outer).replace("BODY", &join(&self.body))
     }
 
-    /// Returns the list that contains piece number `at`, and its index there. The pieces of the body are chosen twice as often.
+    /// Returns the list that contains piece number `at`, and its index there.
+    /// The pieces of the body are chosen twice as often.
     fn find(&mut self, at: &Index) -> Option<(&mut Vec<(String, String)>, usize)> {
         let (outer, body) = (self.outer.len(), self.body.len());
         match at.index((outer + 2 * body).max(1)) {

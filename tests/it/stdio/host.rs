@@ -1,4 +1,5 @@
-//! What the host does for any node: ids for names, neighbours, a delayed start, timers, and late or missing answers.
+//! What the host does for any node: ids for names, neighbours, a delayed start, timers, and late or missing
+//! answers.
 
 use rumormill::id::NodeId;
 use rumormill::node::{Call, Context, ErrorCode, Interface, Node};

@@ -1,5 +1,5 @@
-//! Each message, request and response of each protocol survives serialization, and none uses a field name of the envelope. The names come
-//! from the derived code, so new protocols and variants are included.
+//! Each message, request and response of each protocol survives serialization, and none uses a field name of
+//! the envelope. The names come from the derived code, so new protocols and variants are included.
 
 use std::collections::BTreeSet;
 use std::marker::PhantomData;

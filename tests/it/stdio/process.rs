@@ -1,4 +1,5 @@
-//! The served program: the samples of the specification byte for byte, then its exit, its timers and its command line.
+//! The served program: the samples of the specification byte for byte, then its exit, its timers and its
+//! command line.
 
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -27,8 +28,8 @@ fn spawn(args: &[&str], input: &str) -> Child {
     child
 }
 
-/// Input and expected output from the tasks on builddistributedsystem.com, "gossip fanout" and "fanout probability". Further output is
-/// allowed.
+/// Input and expected output from the tasks on builddistributedsystem.com, "gossip fanout" and "fanout
+/// probability". Further output is allowed.
 const SAMPLES: [(&str, &str); 4] = [
     (
         r#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2","n3"]}}

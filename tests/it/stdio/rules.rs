@@ -336,7 +336,8 @@ fn values_keep_their_notation_and_equal_ones_are_stored_once() {
     expect![[r#"{"type": "read_ok", "messages": [null, true, 0, 1e400, 18446744073709551616, 0.1000, "", "a\u0041\n", "é\ud83d", [1, 2], {"b": {"z": []}, "a": null}, {"type": "read", "msg_id": 9}], "in_reply_to": 1"#]].assert_eq(&read[0].content);
 }
 
-/// Node ids follow the length of the names, then their bytes, so all nodes agree whatever the order of `node_ids`.
+/// Node ids follow the length of the names, then their bytes, so all nodes agree whatever the order of
+/// `node_ids`.
 #[test]
 fn nodes_can_have_any_names_and_agree_on_the_ids() {
     let names = [r#""n10""#, r#""n2""#, r#""""#, r#""\"\\""#, r#""é\u001b""#, r#""n1""#];

@@ -1,4 +1,5 @@
-//! What readers of an experiment get: the answer first, distributions, exports, and the command that repeats it.
+//! What readers of an experiment get: the answer first, distributions, exports, and the command that repeats
+//! it.
 
 use super::{run, sweep, workspace};
 

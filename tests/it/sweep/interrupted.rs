@@ -1,4 +1,5 @@
-//! A sweep that was killed or interrupted, or whose last line is truncated, continues and stores the same bytes.
+//! A sweep that was killed or interrupted, or whose last line is truncated, continues and stores the same
+//! bytes.
 
 use std::process::{Child, Output, Stdio};
 use std::sync::LazyLock;

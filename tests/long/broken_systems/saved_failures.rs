@@ -1,4 +1,5 @@
-//! Two laws of saved failures, over the broken systems of the table and the programs of tests/fixtures/planted:
+//! Two laws of saved failures, over the broken systems of the table and the programs of
+//! tests/fixtures/planted:
 //!
 //! - The broken program fails `regress` in another folder, with no option.
 //! - The fixed program passes every shrunk failure.

@@ -7,7 +7,8 @@ use rustix::process::Signal;
 
 use crate::program::{CommandOutput, TRACING, Workspace, fixed_command, program, send_signal, skip_without};
 
-/// Starts a hunt behind `launcher`, and sends it a signal once `$LOOP` runs. That loop ends only if the file `shared/end` exists.
+/// Starts a hunt behind `launcher`, and sends it a signal once `$LOOP` runs.
+/// That loop ends only if the file `shared/end` exists.
 fn interrupt(launcher: &str, keys: &str, signal: Signal) -> CommandOutput {
     let endless = ": >shared/began; until test -e shared/end; do :; done";
     let file = format!(

@@ -28,7 +28,8 @@ fn fixture(name: &str) -> String {
     format!("-S -B \"{}\"", root().join("tests/fixtures/regress").join(name).display())
 }
 
-/// Checks that only a neighbour of `saved.json` shows the bug of the changed program, and that the fixed program passes.
+/// Checks that only a neighbour of `saved.json` shows the bug of the changed program, and that the fixed
+/// program passes.
 fn assert_red_until_fixed(workspace: &Workspace, program: impl Fn(&str) -> String, bug: &str, change: &str) {
     let red = run(workspace, &format!("regress saved.json {}", program(&format!("{bug} {change}"))));
     assert!(red.code == 1 && red.contains("with other timing"), "{change}: {red:?}");

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use super::{LOSSY, run};
 use crate::program::{TRACING, Workspace, skip_without};
 
-/// Returns a workspace in which `kept/small.json` is a shrunk failure, and `kept/old/fixed.json` the same with a repair.
+/// Returns a workspace in which `kept/small.json` is a shrunk failure, and `kept/old/fixed.json` the same
+/// with a repair.
 fn with_saved_failures() -> Workspace {
     let workspace = Workspace::with("lossy.json", LOSSY);
     std::fs::create_dir_all(workspace.path("kept/old")).unwrap();

@@ -50,7 +50,8 @@ fn run_with_trace(fault: &str, more: &[&str]) -> Option<Vec<Value>> {
     Some(workspace.read("t.jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect())
 }
 
-/// Counts the messages from n1, and the requests, that were sent to n0 between two events of n0: those delivered, and those dropped.
+/// Counts the messages from n1, and the requests, that were sent to n0 between two events of n0: those
+/// delivered, and those dropped.
 fn count_inputs(trace: &[Value], from: &str, to: &str) -> (usize, usize) {
     let instant = |kind: &str| {
         let is_it = |line: &&Value| line["kind"] == kind && line["node"] == "n0" && line["at_ns"] != 0;
@@ -74,9 +75,11 @@ fn count_inputs(trace: &[Value], from: &str, to: &str) -> (usize, usize) {
     (count("deliver") + requests("request"), count("drop") + requests("drop_request"))
 }
 
-/// Runs a fault that begins and ends with these events of n0, and asserts that n0 gets ten of the inputs that were sent meanwhile. Returns the trace.
+/// Runs a fault that begins and ends with these events of n0, and asserts that n0 gets ten of the inputs that
+/// were sent meanwhile. Returns the trace.
 fn assert_ten_inputs(fault: &str, [from, to]: [&str; 2], more: &[&str]) -> Option<Vec<Value>> {
-    // In real time, an input that was sent just before the fault may take one of the ten places, and the last few may arrive after its end.
+    // In real time, an input that was sent just before the fault may take one of the ten places, and the last
+    // few may arrive after its end.
     let (expected, attempts) = if more.is_empty() { (7..=19, 3) } else { (10..=10, 1) };
     let mut counts = Vec::new();
     for _ in 0..attempts {

@@ -1,4 +1,5 @@
-//! External programs get the same messages as from Maelstrom, and mistakes that Maelstrom ignores are warnings.
+//! External programs get the same messages as from Maelstrom, and mistakes that Maelstrom ignores are
+//! warnings.
 
 use super::{RUMORMILL, run_faulty};
 use crate::program::{CommandOutput, Workspace, skip_without};

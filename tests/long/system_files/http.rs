@@ -1,4 +1,5 @@
-//! The built-in HTTP client, its templates, and the checks `once_in` and `prints`. tests/fixtures/http_server.c explains the paths.
+//! The built-in HTTP client, its templates, and the checks `once_in` and `prints`.
+//! tests/fixtures/http_server.c explains the paths.
 
 use std::sync::LazyLock;
 

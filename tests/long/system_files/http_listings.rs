@@ -1,4 +1,5 @@
-//! The pages and the forms of listings, and the checks that send requests. tests/fixtures/notes_server.py explains the paths.
+//! The pages and the forms of listings, and the checks that send requests. tests/fixtures/notes_server.py
+//! explains the paths.
 
 use super::assert_says;
 use super::http_flows::{notes, test};

@@ -9,7 +9,8 @@ use super::{
     CLIENTS, CommandOutput, IDLE, Workspace, assert_says, read_saved, run, run_faults, skip_without, system,
 };
 
-/// Returns a system in which `app` runs this command next to an idle `db`. `./user` is tests/fixtures/machine_user.c.
+/// Returns a system in which `app` runs this command next to an idle `db`.
+/// `./user` is tests/fixtures/machine_user.c.
 fn app(command: &str, tables: &str) -> Option<Workspace> {
     if skip_without(&["cc"]) {
         return None;

@@ -2,7 +2,8 @@
 
 use super::{CLIENTS, IDLE, assert_says, run, run_faults, system};
 
-/// Clients whose writes have ids, and go to a file on their node. `$STORE` is the command that appends its stdin.
+/// Clients whose writes have ids, and go to a file on their node.
+/// `$STORE` is the command that appends its stdin.
 const WRITERS: &str = r#"
 [roles.db]
 [clients]

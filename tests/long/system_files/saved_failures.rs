@@ -1,4 +1,5 @@
-//! What a saved failure keeps, what it takes from today's system file, and when `regress` says that it tests nothing.
+//! What a saved failure keeps, what it takes from today's system file, and when `regress` says that it tests
+//! nothing.
 
 use serde_json::{Value, json};
 

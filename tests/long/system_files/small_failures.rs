@@ -19,7 +19,8 @@ requests = """echo '{"type": "order", "number": 999}' #"""
 orders = "./service check"
 "#;
 
-/// Returns a folder in which small.json is what five candidates leave of 20 requests and a kill during the claim of the twelfth.
+/// Returns a folder in which small.json is what five candidates leave of 20 requests and a kill during the
+/// claim of the twelfth.
 fn shrink_lost_order() -> Option<Workspace> {
     if skip_without(&["cc"]) {
         return None;

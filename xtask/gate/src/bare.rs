@@ -1,5 +1,6 @@
-//! The stage that runs integration tests as on a stranger's machine: as another user than root, with no tools but those of every Debian and
-//! a C compiler, and with variables that would change the program's output. A test that needs more must skip itself.
+//! The stage that runs integration tests as on a stranger's machine: as another user than root, with no tools
+//! but those of every Debian and a C compiler, and with variables that would change the program's output. A
+//! test that needs more must skip itself.
 
 use std::path::{Path, PathBuf};
 
@@ -19,7 +20,8 @@ const VARIABLES: [(&str, &str); 9] = [
     ("TZ", "Asia/Kathmandu"),
 ];
 
-/// Commands that run another as a user other than root. The first is used that works, and that can reach the repository.
+/// Commands that run another as a user other than root.
+/// The first is used that works, and that can reach the repository.
 const LAUNCHERS: [&str; 3] = [
     "setpriv --reuid=65534 --regid=65534 --clear-groups",
     // This user has no privileges, but owns our files. So it can enter a private folder such as /root.
@@ -79,7 +81,8 @@ fn run_tests_in(folder: &Path) -> Outcome {
     Ok(results)
 }
 
-/// Returns whether the file of a test mentions Python. Those files start most programs, and their tests end at once if they are skipped.
+/// Returns whether the file of a test mentions Python.
+/// Those files start most programs, and their tests end at once if they are skipped.
 fn is_chosen(target: &str, test: &str) -> bool {
     let module = test.rsplit_once("::").map_or("main", |(module, _)| module);
     let file = root().join("tests").join(target).join(module.replace("::", "/")).with_extension("rs");

@@ -1,5 +1,5 @@
-//! The stage that runs the traced tests of `cargo test` with fewer rights: with those of a container, and then
-//! without ptrace, as on macOS and ARM. Each test must pass or skip itself.
+//! The stage that runs the traced tests of `cargo test` with fewer rights: with those of a container, and
+//! then without ptrace, as on macOS and ARM. Each test must pass or skip itself.
 //!
 //! It needs neither root nor Docker, and does not imitate the mounts of a container.
 

@@ -6,7 +6,8 @@ use std::process::Command;
 use super::{Outcome, background, built, files, output};
 use crate::root;
 
-/// Tests two example nodes. They use rumormill without its default features, so this also finds code that is then unused.
+/// Tests two example nodes.
+/// They use rumormill without its default features, so this also finds code that is then unused.
 pub(super) fn test_libraries() -> Outcome {
     let mut cargo = background("cargo");
     cargo.args(["test", "--locked", "--manifest-path", "examples/libraries/Cargo.toml"]);
@@ -46,7 +47,8 @@ fn cargo_in(package: &Path) -> Command {
     cargo
 }
 
-/// Checks that the program of a new crate reuses the simulator that its tests have built, and that its library has none.
+/// Checks that the program of a new crate reuses the simulator that its tests have built, and that its
+/// library has none.
 fn check_simulator_is_shared(package: &Path) -> Result<(), String> {
     let messages = output(cargo_in(package).args(["build", "--message-format", "json"]))?;
     let mut messages =

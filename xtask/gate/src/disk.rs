@@ -1,4 +1,5 @@
-//! The stage that compares the simulated disk with ext4: each state that a copy of a loop device has must be a state of the model.
+//! The stage that compares the simulated disk with ext4: each state that a copy of a loop device has must be
+//! a state of the model.
 
 use super::{Outcome, built, command, output};
 
@@ -23,7 +24,8 @@ pub(super) fn compare_with_ext4() -> Outcome {
     let record = format!("unshare --mount python3 {SCRIPT} record");
     let search = format!("python3 {SCRIPT} check ordered {MAX_CRASHES}");
     shell(format!("{record} {SEQUENCES} > \"$0\""))?;
-    // A busy machine can write or commit at any time, and a search can be unlucky. So only a sequence that is missed twice fails.
+    // A busy machine can write or commit at any time, and a search can be unlucky.
+    // So only a sequence that is missed twice fails.
     let check = |half: u32| {
         let report = format!("\"$0.{half}\"");
         shell(format!(

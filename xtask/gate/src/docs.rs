@@ -1,6 +1,8 @@
-//! Checks the pages that rustdoc renders for `rumormill`: no link is dead, and each path in the guides, the template and the examples has a page.
+//! Checks the pages that rustdoc renders for `rumormill`: no link is dead, and each path in the guides, the
+//! template and the examples has a page.
 //!
-//! Which items are shown is a matter of the source, which `xtask/gate/tests/source/` checks. Links to other sites are not followed.
+//! Which items are shown is a matter of the source, which `xtask/gate/tests/source/` checks.
+//! Links to other sites are not followed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
@@ -16,7 +18,8 @@ const INNER_CRATES: [&str; 2] = ["rumormill_core", "rumormill_node"];
 
 pub(super) fn check_rendered_docs() -> Outcome {
     let folder = built("../doc");
-    // Rustdoc links to another crate only if it finds its folder. So a link to an item that `rumormill` hides becomes visible.
+    // Rustdoc links to another crate only if it finds its folder.
+    // So a link to an item that `rumormill` hides becomes visible.
     for name in INNER_CRATES {
         std::fs::create_dir_all(folder.join(name)).map_err(|error| error.to_string())?;
     }

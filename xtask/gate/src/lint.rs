@@ -1,4 +1,5 @@
-//! The usual linter for each file in another language than Rust, and the usual type checker for those that are not tests.
+//! The usual linter for each file in another language than Rust, and the usual type checker for those that
+//! are not tests.
 //!
 //! Files that are older than this rule are listed in `.ci/lint-exempt.txt`. `.ci/install` installs the tools.
 
@@ -60,7 +61,8 @@ impl Language {
                 ".ci/node_modules/.bin/tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module nodenext \
                  --typeRoots .ci/node_modules/@types --types node",
             ),
-            // Imported files may be exempt, and the client libraries of servers are not installed for the checker.
+            // Imported files may be exempt, and the client libraries of servers are not installed for the
+            // checker.
             Language::Python => Some(
                 "target/linters/bin/mypy --cache-dir target/mypy --disallow-untyped-defs --scripts-are-modules --follow-imports silent \
                  --disable-error-code import-not-found --disable-error-code import-untyped",

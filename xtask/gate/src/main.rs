@@ -26,17 +26,21 @@ type Outcome = Result<String, String>;
 enum Stage {
     /// Build and test the example nodes around tikv's raft and OmniPaxos.
     Libraries,
-    /// Build and test the crates that `new --crate` writes, and compare digests with and without the optimiser.
+    /// Build and test the crates that `new --crate` writes, and compare digests with and without the
+    /// optimiser.
     NewCrates,
     /// Check that two pages of measurements are up to date.
     Pages,
-    /// Check the files of the crates. Make a wheel and an archive of the built program, install them, and run them without Rust.
+    /// Check the files of the crates.
+    /// Make a wheel and an archive of the built program, install them, and run them without Rust.
     Packages,
-    /// Render the docs of the library, and check that they have no dead link, and a page for each name that the guides use.
+    /// Render the docs of the library, and check that they have no dead link, and a page for each name that
+    /// the guides use.
     Docs,
     /// Lint files in other languages than Rust, and check their types.
     Lint,
-    /// Run a part of the integration tests as a user other than root, without Python or other tools, and with unusual variables.
+    /// Run a part of the integration tests as a user other than root, without Python or other tools, and with
+    /// unusual variables.
     Bare,
     /// Run the traced tests of `cargo test` under Docker's default restrictions, and without ptrace.
     Confined,
@@ -59,7 +63,8 @@ impl Stage {
         self.to_possible_value().expect("no stage is hidden").get_name().to_owned()
     }
 
-    /// Returns whether the stage only computes. Such stages run in the background, on the cores that the others leave idle.
+    /// Returns whether the stage only computes.
+    /// Such stages run in the background, on the cores that the others leave idle.
     fn is_background(self) -> bool {
         matches!(self, Stage::Libraries | Stage::NewCrates | Stage::Pages)
     }
@@ -160,7 +165,8 @@ fn built(name: &str) -> PathBuf {
 
 /// Returns a command that runs in the root of the repository.
 fn command(program: impl AsRef<Path>) -> Command {
-    // The tests have put a link to the Python interpreter here. The launcher script of a version manager would start too slowly.
+    // The tests have put a link to the Python interpreter here.
+    // The launcher script of a version manager would start too slowly.
     let mut path = built("../tmp/python:").into_os_string();
     path.push(std::env::var_os("PATH").unwrap_or_default());
     let mut command = Command::new(program.as_ref());

@@ -1,4 +1,5 @@
-//! The stage that checks what is distributed: the five crates, the wheel and the archive. It compiles nothing.
+//! The stage that checks what is distributed: the five crates, the wheel and the archive.
+//! It compiles nothing.
 //!
 //! It runs the two scripts that docs/guides/installing.md shows.
 
@@ -11,7 +12,8 @@ const REQUIRED_FILES: [&str; 3] = ["LICENSE-APACHE", "LICENSE-MIT", "README.md"]
 const MACOS_WHEEL: &str =
     "rumormill-1.0-py3-none-macosx_10_12_universal2.macosx_10_12_x86_64.macosx_11_0_arm64.whl";
 
-/// Lists the files of the crates. Packages the program that the tests have built, installs it, and runs it without Rust.
+/// Lists the files of the crates.
+/// Packages the program that the tests have built, installs it, and runs it without Rust.
 pub(super) fn check_packages() -> Outcome {
     for package in ["rumormill", "rumormill-core", "rumormill-linux", "rumormill-node", "rumormill-protocols"]
     {

@@ -40,7 +40,8 @@ pub(super) fn test_in_real_time() -> Outcome {
             tests.push(format!("-w {workload} {LOAD} {FAULTS} wipe --bin rumormill -- serve {protocol}"));
         }
     }
-    // These mostly wait. But Python needs the processor while it starts, and a node that answers `init` late fails.
+    // These mostly wait.
+    // But Python needs the processor while it starts, and a node that answers `init` late fails.
     Ok(run_tests(&tests, tests.len())? + &run_tests(&glomers_tests()?, 6)?)
 }
 
@@ -107,7 +108,8 @@ fn compare_runs(nodes: &str, runs: u32) -> Outcome {
     )
 }
 
-/// Runs `rumormill test` with each line of options, `jobs` at a time. The word `rumormill` stands for the program's path.
+/// Runs `rumormill test` with each line of options, `jobs` at a time.
+/// The word `rumormill` stands for the program's path.
 fn run_tests(tests: &[String], jobs: usize) -> Outcome {
     let program = built("rumormill");
     let run = |options: &String| {

@@ -1,4 +1,5 @@
-//! The stage that tests the examples of etcd, SQLite, the shop, the orders and the notes: each passes as it is, and fails with an unsafe setting or a bug.
+//! The stage that tests the examples of etcd, SQLite, the shop, the orders and the notes: each passes as it
+//! is, and fails with an unsafe setting or a bug.
 
 use super::{Outcome, built, command};
 use crate::root;
@@ -49,7 +50,8 @@ fn test(options: &str, seeds: &str, exit_code: i32) -> Outcome {
     run(&format!("test {options} --start-date 2030-01-01 {seeds}"), exit_code)
 }
 
-/// Runs rumormill, checks its exit code, and returns the first line of its report. `$0` stands for `examples/servers`.
+/// Runs rumormill, checks its exit code, and returns the first line of its report.
+/// `$0` stands for `examples/servers`.
 fn run(arguments: &str, exit_code: i32) -> Outcome {
     let line = format!("\"$1\" {arguments}").replace("$0", "\"$0\"");
     let mut shell = command("sh");

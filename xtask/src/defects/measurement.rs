@@ -1,4 +1,5 @@
-//! Measures one cell: searches until the published failure appears in a run that the control passes, or the CPU time is used up.
+//! Measures one cell: searches until the published failure appears in a run that the control passes, or the
+//! CPU time is used up.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -17,7 +18,8 @@ use crate::root;
 /// The real time is never reached. Without a date, the runs would change with the day.
 const OPTIONS: &str = "--budget 0s --for 24h --jobs 1 --start-date 2030-01-01 --json";
 
-/// Number of commands that stop at their first failure. A hunt calibrates anew in each, so the next one uses all time that is left.
+/// Number of commands that stop at their first failure.
+/// A hunt calibrates anew in each, so the next one uses all time that is left.
 const FAIL_FAST_COMMANDS: usize = 4;
 
 const RESULT: &str = "result.json";
@@ -39,7 +41,8 @@ pub(super) struct Measurement {
     pub(super) file: Option<PathBuf>,
 }
 
-/// A column of a row. Its commands run in a copy of examples/servers, where their reports and saved failures stay.
+/// A column of a row.
+/// Its commands run in a copy of examples/servers, where their reports and saved failures stay.
 pub(super) struct Cell<'a> {
     column: Column,
     servers: &'a Path,
@@ -107,7 +110,8 @@ impl Cell<'_> {
         Ok(result)
     }
 
-    /// Returns whether the row's control passes a saved run, or the row has none. This takes none of the hunt's time.
+    /// Returns whether the row's control passes a saved run, or the row has none.
+    /// This takes none of the hunt's time.
     fn passes_control(&self, program: &Path, suite: &Suite, row: &Row, file: &Path) -> Result<bool> {
         let Some(control) = &row.control else { return Ok(true) };
         let mut scenario = std::fs::read_to_string(file)?;
@@ -125,7 +129,8 @@ impl Cell<'_> {
         Ok(report["verdict"] == "pass")
     }
 
-    /// Runs a command, and returns its report and its CPU seconds. The report is null if the time ends before the first run does.
+    /// Runs a command, and returns its report and its CPU seconds.
+    /// The report is null if the time ends before the first run does.
     fn run(&self, program: &Path, line: &str, name: &str, limit_seconds: f64) -> Result<(Value, f64)> {
         let json = self.folder.join(format!("{name}.json"));
         let mut shell = Command::new("sh");

@@ -1,10 +1,12 @@
-//! Runs a command with a limit on the CPU time of all its processes. Real time would depend on the machine's other work.
+//! Runs a command with a limit on the CPU time of all its processes.
+//! Real time would depend on the machine's other work.
 
 use std::process::Command;
 
 use super::Result;
 
-/// Runs a command, and sends it SIGINT when it has used `limit_seconds`. Returns the seconds that it has used.
+/// Runs a command, and sends it SIGINT when it has used `limit_seconds`.
+/// Returns the seconds that it has used.
 #[cfg(target_os = "linux")]
 pub(crate) fn run_with_cpu_limit(command: &mut Command, limit_seconds: f64) -> Result<f64> {
     use rustix::process::{Pid, Signal, WaitOptions, getpid, kill_process, set_child_subreaper, wait};

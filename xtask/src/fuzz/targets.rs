@@ -1,5 +1,5 @@
-//! What is fed, and what must hold: no panic, whatever comes; no byte on a terminal that steers it; JSON that is JSON; a trace
-//! that is told again is written again.
+//! What is fed, and what must hold: no panic, whatever comes; no byte on a terminal that steers it; JSON that
+//! is JSON; a trace that is told again is written again.
 
 use rumormill::picture::run::{RunDescription, page};
 use rumormill::picture::{RunView, TimeRange};
@@ -136,7 +136,8 @@ fn refused(why: &str) -> Input {
     Input::Refused
 }
 
-/// Values that clients hand in and nodes say again, through loss, so that everything there is to print is printed.
+/// Values that clients hand in and nodes say again, through loss, so that everything there is to print is
+/// printed.
 fn printers(seed: u64) -> Input {
     let mut stream = stream(2, seed);
     let (protocol, workload, request, key) = *one(

@@ -1,4 +1,5 @@
-//! Rumour mongering compared with the tables of Demers et al. (1987), and Serf's curve compared with trials. Nothing is fitted.
+//! Rumour mongering compared with the tables of Demers et al. (1987), and Serf's curve compared with trials.
+//! Nothing is fitted.
 
 use std::fmt::Write as _;
 use std::num::NonZeroU16;
@@ -106,7 +107,8 @@ fn tell(table: &Table, scale: Scale, page: &mut String) -> usize {
     missed
 }
 
-/// Serf's published curve for so many nodes without loss, compared with the mean share of informed nodes in trials.
+/// Serf's published curve for so many nodes without loss, compared with the mean share of informed nodes in
+/// trials.
 fn serf(scale: Scale, page: &mut String) {
     let (nodes, fanout) = (30, 3);
     let setting = Setting { nodes, fanout, rounds: Some(20), loss: Chance::NEVER, mode: Mode::Push };

@@ -1,4 +1,5 @@
-//! Explores the built-in protocols and the faulty nodes of the tests, and compares exploration with random storms.
+//! Explores the built-in protocols and the faulty nodes of the tests, and compares exploration with random
+//! storms.
 
 use rayon::prelude::*;
 use rumormill::explore::{Bounds, Class, ExploreResults, Kind, SearchOrder};
@@ -61,8 +62,8 @@ fn cell(found: &ExploreResults) -> String {
     }
 }
 
-/// Returns a table that compares exploration with random storms for three nodes, and a list of the mistakes that exploration does not
-/// find, with the reasons.
+/// Returns a table that compares exploration with random storms for three nodes, and a list of the mistakes
+/// that exploration does not find, with the reasons.
 fn against_random(subjects: &[Subject], scale: Scale) -> (String, Vec<String>) {
     let row = |subject: &Subject| {
         let Subject { name, protocol, bounds, .. } = subject;

@@ -104,7 +104,8 @@ fn tutorial() -> Vec<Row> {
     ]
 }
 
-/// What was measured on today's Maelstrom: acknowledged, resent after 1 s, values gathered before they are sent.
+/// What was measured on today's Maelstrom: acknowledged, resent after 1 s, values gathered before they are
+/// sent.
 fn today() -> Vec<Row> {
     use Within::{Either, Percent};
     let row = |name, flood, msgs_per_op: Option<f64>, latencies| {

@@ -1,4 +1,5 @@
-//! Messages per operation against latency, for four broadcast protocols: docs/measurements/broadcast.csv, and its table and plot.
+//! Messages per operation against latency, for four broadcast protocols: docs/measurements/broadcast.csv, and
+//! its table and plot.
 
 use rayon::prelude::*;
 

@@ -1,4 +1,5 @@
-//! How much `shrink` simulates for 30 failures, and how small they become: the table of docs/measurements/shrinking.md.
+//! How much `shrink` simulates for 30 failures, and how small they become: the table of
+//! docs/measurements/shrinking.md.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,5 @@
-//! How many seeds each nemesis needs to find ten bugs in Raft: the table of docs/measurements/swarm.md. The node without a bug must not fail.
+//! How many seeds each nemesis needs to find ten bugs in Raft: the table of docs/measurements/swarm.md.
+//! The node without a bug must not fail.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,5 @@
-//! docs/measurements/broadcast.csv has every experiment, and the table and the plot of its page agree with it.
+//! docs/measurements/broadcast.csv has every experiment, and the table and the plot of its page agree with
+//! it.
 //!
 //! A few of its runs are repeated, those of one line exactly. `cargo xtask page frontier` repeats them all.
 

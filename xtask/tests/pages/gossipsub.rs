@@ -1,4 +1,5 @@
-//! GossipSub in whole clusters: results that can be calculated, and the published figures of `docs/measurements/gossipsub-figures.md` with fewer seeds.
+//! GossipSub in whole clusters: results that can be calculated, and the published figures of
+//! `docs/measurements/gossipsub-figures.md` with fewer seeds.
 
 use serde_json::{Value, json};
 use xtask::pages::Scale;
@@ -16,7 +17,8 @@ fn cluster(nodes: u32, topology: &Value, settings: &Value) -> Value {
     json!({ "nodes": nodes, "topology": topology, "protocol": { "gossipsub": settings }, "network": { "latency": "100ms" } })
 }
 
-/// With n nodes, a mean mesh size d and a answers, a value has n(d - 1) + 1 + a copies: each node but the origin spares the sender.
+/// With n nodes, a mean mesh size d and a answers, a value has n(d - 1) + 1 + a copies: each node but the
+/// origin spares the sender.
 #[test]
 fn copies_and_redundancy_follow_from_the_size_of_the_mesh() {
     let topology = json!({ "random": { "outbound": 20, "inbound": 125 } });
@@ -55,7 +57,8 @@ fn idontwant_saves_copies_only_if_forwarding_takes_time() {
     assert_eq!(copies(Some("3kB"), "50ms"), copies(None, "50ms"), "the values are too short");
 }
 
-/// libp2p/specs, issue 215: the hub accepts 12 leaves, refuses one and prunes 6, and all 7 return at their next heartbeat.
+/// libp2p/specs, issue 215: the hub accepts 12 leaves, refuses one and prunes 6, and all 7 return at their
+/// next heartbeat.
 #[test]
 fn the_mesh_around_a_hub_comes_to_rest_only_with_a_backoff() {
     let per_second = |backoff: &str| {

@@ -1,5 +1,5 @@
-//! Repeats rows of the pages of measured figures with fewer nodes or runs. If one fails, the page is older than the program: `cargo xtask page overlays` and
-//! `cargo xtask page membership` measure the pages again.
+//! Repeats rows of the pages of measured figures with fewer nodes or runs. If one fails, the page is older
+//! than the program: `cargo xtask page overlays` and `cargo xtask page membership` measure the pages again.
 
 use rumormill::protocol::heartbeat::Heartbeat;
 use rumormill::protocol::plumtree::Plumtree;

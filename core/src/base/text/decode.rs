@@ -1,5 +1,5 @@
-//! Decodes text files in UTF-8, with or without a byte-order mark, and in UTF-16, which PowerShell writes when output is redirected.
-//! No other encoding is detected.
+//! Decodes text files in UTF-8, with or without a byte-order mark, and in UTF-16, which PowerShell writes
+//! when output is redirected. No other encoding is detected.
 
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 
@@ -15,7 +15,8 @@ enum ByteOrder {
     Big,
 }
 
-/// Detects the encoding of a file from its first bytes. Returns the encoding and the length of the byte-order mark.
+/// Detects the encoding of a file from its first bytes.
+/// Returns the encoding and the length of the byte-order mark.
 fn detect_encoding(prefix: &[u8]) -> (Encoding, usize) {
     match prefix {
         [0xEF, 0xBB, 0xBF, ..] => (Encoding::Utf8, 3),
@@ -44,7 +45,8 @@ pub fn utf8_reader(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     })
 }
 
-/// Converts text to UTF-8 without a byte-order mark. Unpaired surrogates in UTF-16 become replacement characters.
+/// Converts text to UTF-8 without a byte-order mark.
+/// Unpaired surrogates in UTF-16 become replacement characters.
 pub fn to_utf8(bytes: Vec<u8>) -> Vec<u8> {
     let (encoding, bom_len) = detect_encoding(&bytes);
     match encoding {
@@ -76,7 +78,8 @@ struct Utf16Reader<R> {
 }
 
 impl<R: Read> Utf16Reader<R> {
-    /// Reads the next UTF-16 code unit; `None` at the end. If a truncated file ends with a single byte, that byte is dropped.
+    /// Reads the next UTF-16 code unit; `None` at the end.
+    /// If a truncated file ends with a single byte, that byte is dropped.
     fn read_unit(&mut self) -> io::Result<Option<u16>> {
         let mut bytes = [0; 2];
         match self.source.read_exact(&mut bytes) {

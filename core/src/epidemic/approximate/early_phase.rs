@@ -1,11 +1,13 @@
-//! The beginning of an epidemic: while few nodes are informed, the exact distribution of their number is computed.
+//! The beginning of an epidemic: while few nodes are informed, the exact distribution of their number is
+//! computed.
 
 use crate::epidemic::exact::Work;
 use crate::epidemic::exact::kernel::Kernel;
 use crate::epidemic::exact::mass::Mass;
 use crate::epidemic::{NoAnswer, Setting};
 
-/// Maximum number of informed nodes for which the exact distribution is computed. The limit is lower if the fanout is large.
+/// Maximum number of informed nodes for which the exact distribution is computed.
+/// The limit is lower if the fanout is large.
 const MAX_EARLY_INFORMED: u64 = 400;
 
 /// Maximum number of entries in the kernel, the matrix of transition probabilities for one sender.
@@ -24,7 +26,8 @@ pub(super) struct EarlyPhase {
 }
 
 impl EarlyPhase {
-    /// Creates the state in which only the source is informed. Returns `None` if the fanout is too large to compute even one round exactly.
+    /// Creates the state in which only the source is informed.
+    /// Returns `None` if the fanout is too large to compute even one round exactly.
     pub(super) fn new(setting: &Setting) -> Result<Option<EarlyPhase>, NoAnswer> {
         let max_growth_factor = setting.contacts().saturating_add(1);
         let max_informed = MAX_EARLY_INFORMED
@@ -43,7 +46,8 @@ impl EarlyPhase {
         Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, row_count }))
     }
 
-    /// Computes one round. States with too many informed nodes leave this phase through `on_overflow(informed, probability)`.
+    /// Computes one round.
+    /// States with too many informed nodes leave this phase through `on_overflow(informed, probability)`.
     pub(super) fn step(
         &mut self,
         budget: &mut Work,

@@ -1,9 +1,12 @@
-//! Probability mass over large numbers of informed nodes, as a mixture of normal distributions. Similar distributions are merged into one.
+//! Probability mass over large numbers of informed nodes, as a mixture of normal distributions.
+//! Similar distributions are merged into one.
 
-/// Width of a bin on the scale ln(informed / uninformed nodes). Distributions whose means fall into the same bin are merged.
+/// Width of a bin on the scale ln(informed / uninformed nodes).
+/// Distributions whose means fall into the same bin are merged.
 const BIN_WIDTH: f64 = 0.015;
 
-/// The non-negative half of the symmetric 31-point Gauss-Hermite quadrature for the standard normal distribution, as (point, weight).
+/// The non-negative half of the symmetric 31-point Gauss-Hermite quadrature for the standard normal
+/// distribution, as (point, weight).
 const QUADRATURE_POINTS: [(f64, f64); 16] = [
     (0.0, 0.2232941387424068),
     (0.5599475878410028, 0.19113200477464315),
@@ -31,7 +34,8 @@ struct Normal {
     variance: f64,
 }
 
-/// A mixture of normal distributions of the number of informed nodes. Each bin holds one distribution, for a narrow range of means.
+/// A mixture of normal distributions of the number of informed nodes.
+/// Each bin holds one distribution, for a narrow range of means.
 #[derive(Clone, Debug)]
 pub(super) struct Mixture {
     nodes: f64,
@@ -51,7 +55,8 @@ impl Mixture {
         self.bins.fill(Normal::default());
     }
 
-    /// Adds a normal distribution of the number of informed nodes, weighted by `mass`. Merges it with the distribution in its bin.
+    /// Adds a normal distribution of the number of informed nodes, weighted by `mass`.
+    /// Merges it with the distribution in its bin.
     pub(super) fn add(&mut self, mean: f64, variance: f64, mass: f64) {
         if mass <= 0.0 {
             return;
@@ -68,7 +73,8 @@ impl Mixture {
         bin.mass = total;
     }
 
-    /// Returns the quadrature points that represent the mixture, as `(number of informed nodes, probability)`.
+    /// Returns the quadrature points that represent the mixture, as
+    /// `(number of informed nodes, probability)`.
     pub(super) fn points(&self) -> impl Iterator<Item = (f64, f64)> {
         let nodes = self.nodes;
         self.normals().flat_map(move |normal| {

@@ -7,8 +7,8 @@ use crate::epidemic::Setting;
 pub(super) struct PushModel {
     /// The logarithm of the probability that a sender misses a given node.
     ln_p_miss: f64,
-    /// ln(p2 / p1^2), where p1 is the probability that a sender misses one given node, and p2 that it misses two given nodes.
-    /// It is at most 0, because a sender's peers are distinct.
+    /// ln(p2 / p1^2), where p1 is the probability that a sender misses one given node, and p2 that it misses
+    /// two given nodes. It is at most 0, because a sender's peers are distinct.
     ln_pair_ratio: f64,
 }
 
@@ -30,7 +30,8 @@ impl PushModel {
         let contacts = setting.contacts() as f64;
         let p_arrive = 1.0 - setting.loss.as_f64();
         let p_miss = 1.0 - contacts * p_arrive / peers;
-        // P(a sender misses both of two nodes) - P(it misses one given node)^2, simplified to avoid floating-point cancellation.
+        // P(a sender misses both of two nodes) - P(it misses one given node)^2, simplified to avoid
+        // floating-point cancellation.
         let covariance = match setting.nodes - 1 - setting.contacts() {
             0 => -(0.0_f64),
             skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (peers * peers * (peers - 1.0)),

@@ -1,4 +1,5 @@
-//! The state of a rumour in a large cluster, split by the phase of the epidemic, and its transition in a round.
+//! The state of a rumour in a large cluster, split by the phase of the epidemic, and its transition in a
+//! round.
 
 use super::early_phase::EarlyPhase;
 use super::mixture::Mixture;
@@ -8,10 +9,12 @@ use crate::epidemic::exact::mass::Mass;
 use crate::epidemic::exact::trajectory::{SpreadState, rounds_to_all};
 use crate::epidemic::{NoAnswer, RoundsToAll, Setting};
 
-/// The late phase begins when the mean number of uninformed nodes falls to this value. In that phase their exact number is tracked.
+/// The late phase begins when the mean number of uninformed nodes falls to this value.
+/// In that phase their exact number is tracked.
 const MAX_LATE_UNINFORMED: f64 = 1_000.0;
 
-/// The exact early phase may be skipped if a sender delivers this many messages on average. With fewer, the count varies too much.
+/// The exact early phase may be skipped if a sender delivers this many messages on average.
+/// With fewer, the count varies too much.
 const MIN_DELIVERIES_PER_SENDER: f64 = 400.0;
 
 /// Fixed cost of a round, and of each quadrature point, in multiply-adds.
@@ -21,7 +24,8 @@ const POINT_COST: u64 = 100;
 /// Maximum error of the mean number of rounds until all nodes are informed.
 const MAX_TAIL_ERROR: f64 = 1e-12;
 
-/// The probability distribution of the number of informed nodes, split into an early, a middle and a late phase.
+/// The probability distribution of the number of informed nodes, split into an early, a middle and a late
+/// phase.
 pub(super) struct EpidemicState {
     nodes: f64,
     model: PushModel,
@@ -48,14 +52,16 @@ impl EpidemicState {
             }
             middle.add(1.0, 0.0, 1.0);
         }
-        // `add_binomial` drops the tail of a distribution before 4 times `MAX_LATE_UNINFORMED`, so a table of 5 times that size is enough.
+        // `add_binomial` drops the tail of a distribution before 4 times `MAX_LATE_UNINFORMED`, so a table of
+        // 5 times that size is enough.
         let late = Mass::empty(5 * MAX_LATE_UNINFORMED as usize, 0);
         let next_late = late.clone();
         let model = PushModel::new(setting);
         Ok(EpidemicState { nodes: setting.nodes as f64, model, early, middle, next_middle, late, next_late })
     }
 
-    /// Computes one round. Probability mass moves from the early phase to the middle one, and from there to the late one.
+    /// Computes one round.
+    /// Probability mass moves from the early phase to the middle one, and from there to the late one.
     pub(super) fn step(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         budget.spend(ROUND_COST)?;
         self.next_late.clear();
@@ -86,7 +92,8 @@ impl EpidemicState {
         Ok(())
     }
 
-    /// Returns the expected node counts and the probability that all nodes are informed, summed over the three phases.
+    /// Returns the expected node counts and the probability that all nodes are informed, summed over the
+    /// three phases.
     pub(super) fn summarize(&self) -> SpreadState {
         let mut mass = self.middle.mass();
         let (mut informed, mut uninformed) = (self.middle.mean_informed(), self.middle.mean_uninformed());
@@ -102,21 +109,24 @@ impl EpidemicState {
         SpreadState { informed, uninformed: uninformed + late_uninformed, p_not_all, p_all }
     }
 
-    /// Returns `E[(X - centre)^2]`, where X is the number of informed nodes. This is the variance if `centre` is the mean.
+    /// Returns `E[(X - centre)^2]`, where X is the number of informed nodes.
+    /// This is the variance if `centre` is the mean.
     pub(super) fn second_moment(&self, centre: f64) -> f64 {
         let early = self.early.iter().flat_map(EarlyPhase::distribution);
         let early = early.map(|(count, p)| p * (count - centre) * (count - centre)).sum::<f64>() + 0.0;
         early + self.middle.second_moment(centre) + self.late.second_moment(self.nodes - centre)
     }
 
-    /// Steps until all nodes are almost certainly informed. Returns statistics of the rounds needed, or `None` if the budget runs out.
+    /// Steps until all nodes are almost certainly informed.
+    /// Returns statistics of the rounds needed, or `None` if the budget runs out.
     pub(super) fn run_to_completion(
         &mut self,
         mut states: Vec<SpreadState>,
         budget: &mut Work,
     ) -> Option<RoundsToAll> {
         loop {
-            // A geometric series with the ratio `p_miss` bounds what all later rounds add to the mean number of rounds.
+            // A geometric series with the ratio `p_miss` bounds what all later rounds add to the mean number
+            // of rounds.
             let p_miss = self.model.p_missed_by(self.nodes - self.late.window().end as f64);
             if p_miss < 1.0 && self.summarize().uninformed < MAX_TAIL_ERROR * (1.0 - p_miss) {
                 return rounds_to_all(&states);
@@ -127,16 +137,19 @@ impl EpidemicState {
     }
 }
 
-/// Adds to `late` the distribution of uninformed nodes after one round, weighted by `mass`. Returns the cost in multiply-adds.
+/// Adds to `late` the distribution of uninformed nodes after one round, weighted by `mass`.
+/// Returns the cost in multiply-adds.
 ///
-/// Nodes are missed nearly independently, so the distribution is a binomial one, fitted to the exact mean and variance.
+/// Nodes are missed nearly independently, so the distribution is a binomial one, fitted to the exact mean and
+/// variance.
 fn add_late_round(model: &PushModel, informed: f64, uninformed: f64, mass: f64, late: &mut Mass) -> u64 {
     let RoundMoments { uninformed: mean, variance, .. } = model.after_round(informed, uninformed);
     if mean <= 0.0 {
         late.add(0, mass);
         return POINT_COST;
     }
-    // Solve mean = n p and variance = n p (1 - p). Then round n, and keep it between the mean and `uninformed`.
+    // Solve mean = n p and variance = n p (1 - p).
+    // Then round n, and keep it between the mean and `uninformed`.
     let p = 1.0 - variance / mean;
     let max_n = libm::ceil(uninformed);
     let n = libm::round(mean / p.max(mean / max_n)).clamp(libm::ceil(mean), max_n);

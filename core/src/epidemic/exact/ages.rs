@@ -1,10 +1,10 @@
 //! Exact answers, round by round, for the limited mode, in which each node sends a fixed number of copies.
 //!
-//! A node sends for several rounds, and its *age* is the number of rounds since it was informed. A state consists of the number of
-//! uninformed nodes and the number of senders of each age.
+//! A node sends for several rounds, and its *age* is the number of rounds since it was informed.
+//! A state consists of the number of uninformed nodes and the number of senders of each age.
 //!
-//! The number of states is large, so only small clusters are supported. States with equal numbers of senders and of uninformed nodes are
-//! computed together.
+//! The number of states is large, so only small clusters are supported.
+//! States with equal numbers of senders and of uninformed nodes are computed together.
 
 use super::mass::{MIN_MASS, Mass};
 use super::quiescence::Batches;
@@ -18,8 +18,8 @@ const MAX_AGE_STATES: usize = 2_000_000;
 /// Cost of merging a state, in multiply-adds.
 const MERGE_COST: usize = 100;
 
-/// Packs a state into a `u128`, as digits of `digit_bits` bits each. The highest digit counts the uninformed nodes. Digit i below it counts the
-/// nodes that were informed i rounds ago and are still sending.
+/// Packs a state into a `u128`, as digits of `digit_bits` bits each. The highest digit counts the uninformed
+/// nodes. Digit i below it counts the nodes that were informed i rounds ago and are still sending.
 #[derive(Clone, Copy)]
 struct StateEncoding {
     digit_bits: u32,
@@ -38,7 +38,8 @@ struct NodeCounts {
     full_senders: usize,
 }
 
-/// Computes the spread for `rounds` rounds. If `rounds` is `None`, continues until no node has anything left to send.
+/// Computes the spread for `rounds` rounds.
+/// If `rounds` is `None`, continues until no node has anything left to send.
 pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> Result<Trajectory, NoAnswer> {
     let nodes = setting.nodes as usize;
     let mut batches = Batches::new(setting)?;
@@ -112,7 +113,8 @@ impl StateEncoding {
         }
     }
 
-    /// Returns the packed state one round later, with `still_uninformed` nodes left. If all nodes are informed, the sender counts are 0.
+    /// Returns the packed state one round later, with `still_uninformed` nodes left.
+    /// If all nodes are informed, the sender counts are 0.
     fn successor(self, state: u128, still_uninformed: usize) -> u128 {
         let newly_informed = (self.uninformed(state) - still_uninformed) as u128;
         let aged_senders = self.sender_digits(state << self.digit_bits);

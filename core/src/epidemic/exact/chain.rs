@@ -1,10 +1,11 @@
 //! Push, pull and push-pull, in which a round depends only on the number of informed nodes.
 //!
-//! The *kernel* is the transition matrix for one sender. With u uninformed nodes, a round of pushes applies it N - u times. To save
-//! work, all states share one loop that applies the kernel: a state with m senders joins the loop when m iterations are left.
+//! The *kernel* is the transition matrix for one sender. With u uninformed nodes, a round of pushes applies
+//! it N - u times. To save work, all states share one loop that applies the kernel: a state with m senders
+//! joins the loop when m iterations are left.
 //!
-//! Pushes do not depend on pulls. So in push-pull mode the pulls are computed first, and the pushes apply to the nodes that remain
-//! uninformed.
+//! Pushes do not depend on pulls. So in push-pull mode the pulls are computed first, and the pushes apply to
+//! the nodes that remain uninformed.
 
 use super::AnswerDetail;
 use super::kernel::{Kernel, hypergeometric};
@@ -16,7 +17,8 @@ use crate::epidemic::{Mode, NoAnswer, RoundsToAll, Setting};
 /// Cost of one entry of a binomial or hypergeometric distribution, in multiply-adds.
 const ENTRY_COST: u64 = 8;
 
-/// Fixed cost of a round, in multiply-adds. Without it, the work budget would allow a huge number of cheap rounds.
+/// Fixed cost of a round, in multiply-adds.
+/// Without it, the work budget would allow a huge number of cheap rounds.
 const ROUND_COST: u64 = 10_000;
 
 /// Maximum error of the mean number of rounds until all nodes are informed.
@@ -27,7 +29,8 @@ struct MarkovChain<'a> {
     setting: &'a Setting,
     has_pushes: bool,
     has_pulls: bool,
-    /// The transition matrix for one sender. Created on first use, because the first round of pushes does not need it.
+    /// The transition matrix for one sender.
+    /// Created on first use, because the first round of pushes does not need it.
     kernel: Option<Kernel>,
     current: Mass,
     next: Mass,
@@ -45,7 +48,8 @@ struct RoundTraffic {
     responses: f64,
 }
 
-/// Runs the Markov chain for `rounds` rounds. With [`AnswerDetail::All`], continues within the budget to compute `rounds_to_all`.
+/// Runs the Markov chain for `rounds` rounds.
+/// With [`AnswerDetail::All`], continues within the budget to compute `rounds_to_all`.
 pub(super) fn run(
     setting: &Setting,
     rounds: u32,
@@ -137,7 +141,8 @@ impl MarkovChain<'_> {
         Ok(())
     }
 
-    /// Computes `next` from `current` for a round of pulls. Nodes pull independently, so the number that stay uninformed is binomial.
+    /// Computes `next` from `current` for a round of pulls.
+    /// Nodes pull independently, so the number that stay uninformed is binomial.
     fn pull(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         for uninformed in self.current.window() {
             let (p_fail, mass) = (self.p_pulls_fail(uninformed), self.current.probability(uninformed));
@@ -148,7 +153,8 @@ impl MarkovChain<'_> {
         Ok(())
     }
 
-    /// Returns the probability that all pulls of one uninformed node fail: each target is uninformed, or a message is lost.
+    /// Returns the probability that all pulls of one uninformed node fail: each target is uninformed, or a
+    /// message is lost.
     fn p_pulls_fail(&mut self, uninformed: usize) -> f64 {
         if uninformed == 0 {
             return 0.0;
@@ -189,10 +195,12 @@ impl MarkovChain<'_> {
         }
     }
 
-    /// Steps until all nodes are almost certainly informed. Returns statistics of the rounds needed, or `None` if the budget runs out.
+    /// Steps until all nodes are almost certainly informed.
+    /// Returns statistics of the rounds needed, or `None` if the budget runs out.
     fn run_to_completion(&mut self, mut states: Vec<SpreadState>, budget: &mut Work) -> Option<RoundsToAll> {
         loop {
-            // `p_miss` only decreases in later rounds, so a geometric series bounds what these rounds add to the mean.
+            // `p_miss` only decreases in later rounds, so a geometric series bounds what these rounds add to
+            // the mean.
             let max_uninformed = self.current.window().end.saturating_sub(1);
             let p_miss = self.p_miss(max_uninformed);
             let is_tail_negligible = p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss);
@@ -204,7 +212,8 @@ impl MarkovChain<'_> {
         }
     }
 
-    /// Returns the probability that one given node out of `uninformed` is still uninformed after the next round.
+    /// Returns the probability that one given node out of `uninformed` is still uninformed after the next
+    /// round.
     fn p_miss(&mut self, uninformed: usize) -> f64 {
         let (nodes, senders) = (self.setting.nodes as f64, (self.setting.nodes - uninformed as u64) as f64);
         let p_arrive = 1.0 - self.setting.loss.as_f64();
@@ -213,12 +222,13 @@ impl MarkovChain<'_> {
         p_no_push * if self.has_pulls { self.p_pulls_fail(uninformed) } else { 1.0 }
     }
 
-    /// Returns a bound on the relative rounding error so far: the error of one sender's transition, times the number of transitions applied.
+    /// Returns a bound on the relative rounding error so far: the error of one sender's transition, times the
+    /// number of transitions applied.
     fn relative_error(&self) -> f64 {
         // Allows 8 roundings for each possible number of hits, and 16 more for the transition as a whole.
         let per_sender = (8 * self.hits_pmf.len() + 16) as f64 * f64::EPSILON;
-        // Without pulls, the first round has only one sender, the source. Every other round has at most `nodes` senders.
-        // A round with pulls counts as three rounds of pushes.
+        // Without pulls, the first round has only one sender, the source.
+        // Every other round has at most `nodes` senders. A round with pulls counts as three rounds of pushes.
         let (source_only_rounds, pull_factor) = if self.has_pulls { (0.0, 3.0) } else { (1.0, 1.0) };
         let other_rounds = (f64::from(self.round) - source_only_rounds).max(0.0);
         per_sender * (source_only_rounds + pull_factor * self.setting.nodes as f64 * other_rounds)

@@ -1,14 +1,16 @@
 //! The transition matrix for the number of uninformed nodes when one node sends.
 //!
-//! The sender draws `fanout` distinct nodes out of `candidates`, u of which are uninformed. So the number of uninformed nodes among them has
-//! a hypergeometric distribution. Each push is delivered unless it is lost. All entries are products of ratios of integers and sums of
-//! non-negative terms, so only their last digits are inexact.
+//! The sender draws `fanout` distinct nodes out of `candidates`, u of which are uninformed. So the number of
+//! uninformed nodes among them has a hypergeometric distribution. Each push is delivered unless it is lost.
+//! All entries are products of ratios of integers and sums of non-negative terms, so only their last digits
+//! are inexact.
 
 use super::mass::Mass;
 use super::work::Work;
 use crate::epidemic::NoAnswer;
 
-/// Number of result entries that are computed together. A block of this length fits into the processor's cache.
+/// Number of result entries that are computed together.
+/// A block of this length fits into the processor's cache.
 const BLOCK_LEN: usize = 128;
 
 /// Maximum number of entries in a matrix, which then takes 256 MB.
@@ -22,7 +24,8 @@ pub(crate) struct Kernel {
     loss: f64,
     /// Row r of the matrix is the state with `min_uninformed + r` uninformed nodes.
     min_uninformed: u64,
-    /// The matrix, stored by diagonals: entry `d * row_count + r` is the probability of going from row r + d to row r.
+    /// The matrix, stored by diagonals: entry `d * row_count + r` is the probability of going from row r + d
+    /// to row r.
     diagonals: Vec<f64>,
     /// Number of rows, which is also the length of a diagonal.
     row_count: usize,
@@ -30,12 +33,14 @@ pub(crate) struct Kernel {
     first_built_row: usize,
     /// Scratch buffer: entry h is the probability that the sender contacts h uninformed nodes.
     hits_pmf: Vec<f64>,
-    /// A triangular matrix. Row h starts at `h (h + 1) / 2`. Its entry d is the probability that d of h pushes are delivered.
+    /// A triangular matrix. Row h starts at `h (h + 1) / 2`.
+    /// Its entry d is the probability that d of h pushes are delivered.
     delivery_pmfs: Vec<f64>,
 }
 
 impl Kernel {
-    /// Creates the kernel for states with `min_uninformed..=candidates` uninformed nodes. Row 0 stands for `min_uninformed`.
+    /// Creates the kernel for states with `min_uninformed..=candidates` uninformed nodes.
+    /// Row 0 stands for `min_uninformed`.
     pub(crate) fn new(
         candidates: u64,
         fanout: u64,
@@ -63,7 +68,8 @@ impl Kernel {
         })
     }
 
-    /// Returns how many zero entries a [`Mass`] needs at its end, because `apply` reads past the last non-zero entry.
+    /// Returns how many zero entries a [`Mass`] needs at its end, because `apply` reads past the last
+    /// non-zero entry.
     pub(crate) fn padding(&self) -> usize {
         self.fanout
     }
@@ -81,7 +87,8 @@ impl Kernel {
         let low = window.start.saturating_sub(self.fanout);
         budget.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
         let mut block = [0.0; BLOCK_LEN];
-        // The update is in place and goes upwards, because an entry depends only on itself and on higher entries.
+        // The update is in place and goes upwards, because an entry depends only on itself and on higher
+        // entries.
         for start in (low..window.end).step_by(BLOCK_LEN) {
             let block = &mut block[..BLOCK_LEN.min(window.end - start)];
             self.multiply_block(block, &mass.entries, start);
@@ -94,8 +101,9 @@ impl Kernel {
 
     /// Applies a whole round, in which every informed node pushes once.
     ///
-    /// Each row has one sender more than the next row. So for each row from `first_row` on, `add_mass` adds that row's probability to
-    /// `mass`, and one sender is applied to all of `mass`. A row that was added earlier thus gets more senders.
+    /// Each row has one sender more than the next row. So for each row from `first_row` on, `add_mass` adds
+    /// that row's probability to `mass`, and one sender is applied to all of `mass`. A row that was added
+    /// earlier thus gets more senders.
     pub(crate) fn apply_round(
         &mut self,
         first_row: usize,
@@ -149,12 +157,14 @@ impl Kernel {
         Ok(())
     }
 
-    /// Computes one row of the matrix: for each count of newly informed nodes, the probability that one sender informs that many.
+    /// Computes one row of the matrix: for each count of newly informed nodes, the probability that one
+    /// sender informs that many.
     fn build_row(&mut self, row: usize) {
         let uninformed = self.min_uninformed + row as u64;
         let (min_hits, max_hits) = hypergeometric(self.candidates, uninformed, &mut self.hits_pmf);
         for arrived in 0..=max_hits {
-            // P(arrived) = sum over h of P(the sender contacts h uninformed nodes) * P(`arrived` of h pushes are delivered).
+            // P(arrived) = sum over h of P(the sender contacts h uninformed nodes) * P(`arrived` of h pushes
+            // are delivered).
             let row_start = |hits: usize| hits * (hits + 1) / 2;
             let p_joint = |hits: usize| self.hits_pmf[hits] * self.delivery_pmfs[row_start(hits) + arrived];
             let probability = match self.loss > 0.0 {
@@ -168,14 +178,16 @@ impl Kernel {
     }
 }
 
-/// Computes the hypergeometric distribution: entry h of `pmf` is the probability that a draw contains h of the `marked` candidates.
+/// Computes the hypergeometric distribution: entry h of `pmf` is the probability that a draw contains h of
+/// the `marked` candidates.
 ///
 /// The draw has `pmf.len() - 1` distinct nodes. Returns the smallest and the largest possible h.
 pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (usize, usize) {
     let draws = pmf.len() as u64 - 1;
     let unmarked = candidates - marked;
     let (min, max) = (draws.saturating_sub(unmarked), draws.min(marked));
-    // Start at the mode with weight 1, go outwards by the ratio of consecutive terms, and normalize. This avoids factorials.
+    // Start at the mode with weight 1, go outwards by the ratio of consecutive terms, and normalize.
+    // This avoids factorials.
     let mode = u128::from(draws + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
     let mode = (mode as u64).clamp(min, max);
     let next_term_ratio = |h: u64| {
@@ -195,7 +207,8 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     (min, max)
 }
 
-/// Returns the binomial distributions of the number of pushes that arrive, for 0 to `fanout` pushes sent, as a flat triangular matrix.
+/// Returns the binomial distributions of the number of pushes that arrive, for 0 to `fanout` pushes sent, as
+/// a flat triangular matrix.
 fn delivery_matrix(fanout: usize, loss: f64) -> Vec<f64> {
     let mut rows = vec![1.0];
     let mut previous_start = 0;
@@ -242,8 +255,8 @@ mod tests {
 
     #[test]
     fn rows_agree_with_manual_calculation() {
-        // The sender draws two of four nodes, three of which are uninformed. 3 of the 6 possible draws contain one uninformed node, and 3
-        // contain two.
+        // The sender draws two of four nodes, three of which are uninformed.
+        // 3 of the 6 possible draws contain one uninformed node, and 3 contain two.
         let assert_close = |row: Vec<f64>, expected: [f64; 5]| {
             assert!(row.iter().zip(expected).all(|(p, e)| (p - e).abs() < 1e-15), "{row:?} {expected:?}");
         };

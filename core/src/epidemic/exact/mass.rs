@@ -1,12 +1,15 @@
 //! Probability mass over the number of uninformed nodes, stored in a window that is as narrow as possible.
 
-/// Minimum probability that is tracked. Less likely states are dropped, and their probability is added to the error bound.
+/// Minimum probability that is tracked.
+/// Less likely states are dropped, and their probability is added to the error bound.
 pub(super) const MIN_MASS: f64 = 1e-22;
 
-/// Binomial terms below this share of the largest term are dropped. For up to 10^7 nodes, they sum to less than [`MIN_MASS`].
+/// Binomial terms below this share of the largest term are dropped.
+/// For up to 10^7 nodes, they sum to less than [`MIN_MASS`].
 const TAIL_CUTOFF: f64 = 1e-27;
 
-/// A probability mass function over the number of uninformed nodes. All entries outside of one range, the *window*, are 0.
+/// A probability mass function over the number of uninformed nodes.
+/// All entries outside of one range, the *window*, are 0.
 #[derive(Clone, Debug)]
 pub(crate) struct Mass {
     pub(super) entries: Vec<f64>,
@@ -19,7 +22,8 @@ pub(crate) struct Mass {
 }
 
 impl Mass {
-    /// Creates an empty mass for 0 to `max_uninformed` uninformed nodes. Appends `padding` zeros, so that callers can read past the end.
+    /// Creates an empty mass for 0 to `max_uninformed` uninformed nodes.
+    /// Appends `padding` zeros, so that callers can read past the end.
     pub(crate) fn empty(max_uninformed: usize, padding: usize) -> Mass {
         let entries = vec![0.0; max_uninformed + 1 + padding];
         Mass { entries, start: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
@@ -58,9 +62,11 @@ impl Mass {
         std::mem::take(&mut self.entries[uninformed])
     }
 
-    /// Spreads `mass` over the entries `offset + k`, with k ~ Binomial(`n`, `p_success`). Returns the number of entries written.
+    /// Spreads `mass` over the entries `offset + k`, with k ~ Binomial(`n`, `p_success`).
+    /// Returns the number of entries written.
     ///
-    /// Computes the terms outwards from the mode, using the ratio of consecutive terms, and then normalizes them.
+    /// Computes the terms outwards from the mode, using the ratio of consecutive terms, and then normalizes
+    /// them.
     pub(crate) fn add_binomial(&mut self, offset: usize, n: u64, p_success: f64, mass: f64) -> usize {
         if n == 0 || p_success <= 0.0 || p_success >= 1.0 {
             self.add(offset + if p_success >= 1.0 { n as usize } else { 0 }, mass);
@@ -92,7 +98,8 @@ impl Mass {
         end - start
     }
 
-    /// Narrows the window by dropping negligible entries at both edges. Their probability is added to `dropped`.
+    /// Narrows the window by dropping negligible entries at both edges.
+    /// Their probability is added to `dropped`.
     pub(crate) fn trim(&mut self) {
         while self.start < self.end && self.entries[self.end - 1] < MIN_MASS {
             self.end -= 1;
@@ -115,7 +122,8 @@ impl Mass {
         self.window().map(|uninformed| uninformed as f64 * self.entries[uninformed]).sum::<f64>() + 0.0
     }
 
-    /// Returns `E[(X - centre)^2]`, where X is the number of uninformed nodes. This is the variance if `centre` is the mean.
+    /// Returns `E[(X - centre)^2]`, where X is the number of uninformed nodes.
+    /// This is the variance if `centre` is the mean.
     pub(crate) fn second_moment(&self, centre: f64) -> f64 {
         let term = |count: usize| (count as f64 - centre) * (count as f64 - centre) * self.entries[count];
         self.window().map(term).sum::<f64>() + 0.0

@@ -1,8 +1,8 @@
-//! Exact answers for push-once (infect and die), round by round. A state consists of the number of uninformed nodes and the number of nodes
-//! that were informed in the last round.
+//! Exact answers for push-once (infect and die), round by round. A state consists of the number of uninformed
+//! nodes and the number of nodes that were informed in the last round.
 //!
-//! Only the m newly informed nodes send, so a round applies the transition matrix for one sender m times. States with the same number of
-//! uninformed nodes are computed together. A round costs O(nodes^3 * fanout).
+//! Only the m newly informed nodes send, so a round applies the transition matrix for one sender m times.
+//! States with the same number of uninformed nodes are computed together. A round costs O(nodes^3 * fanout).
 
 use super::mass::{MIN_MASS, Mass};
 use super::quiescence::Batches;
@@ -19,12 +19,15 @@ const ROUND_COST: u64 = 10_000;
 struct PushOnceChain {
     nodes: usize,
     batches: Batches,
-    /// The probability of each state in which nodes still send, at index `before * nodes + now`.
-    /// `before` and `now` are the numbers of uninformed nodes one round ago and now. Their difference is the number of senders.
+    /// The probability of each state in which nodes still send, at index `before * nodes + now`. `before` and
+    /// `now` are the numbers of uninformed nodes one round ago and now. Their difference is the number of
+    /// senders.
     active: Vec<f64>,
-    /// The probability of states in which no node has anything left to send, by the number of uninformed nodes.
+    /// The probability of states in which no node has anything left to send, by the number of uninformed
+    /// nodes.
     absorbed: Mass,
-    /// Scratch buffer: the next round's distribution, for those current states that share one number of uninformed nodes.
+    /// Scratch buffer: the next round's distribution, for those current states that share one number of
+    /// uninformed nodes.
     successors: Mass,
 }
 
@@ -77,13 +80,13 @@ impl PushOnceChain {
 
     /// Computes a round. Returns the distribution of uninformed nodes after it.
     ///
-    /// Updates `active` in place, by ascending number of uninformed nodes. An iteration writes only states with fewer uninformed nodes,
-    /// which earlier iterations have already read.
+    /// Updates `active` in place, by ascending number of uninformed nodes. An iteration writes only states
+    /// with fewer uninformed nodes, which earlier iterations have already read.
     fn step(&mut self, budget: &mut Work) -> Result<Mass, NoAnswer> {
         let mut next_mass = self.absorbed.clone();
         for uninformed in 1..self.nodes {
-            // Each iteration applies one sender's messages to everything added so far. A state with m senders is added m iterations
-            // before the end, so it gets the messages of exactly m senders.
+            // Each iteration applies one sender's messages to everything added so far. A state with m senders
+            // is added m iterations before the end, so it gets the messages of exactly m senders.
             for uninformed_before in (uninformed + 1..self.nodes).rev() {
                 let mass = std::mem::take(&mut self.active[uninformed_before * self.nodes + uninformed]);
                 match mass < MIN_MASS {
@@ -102,8 +105,8 @@ impl PushOnceChain {
         Ok(next_mass)
     }
 
-    /// Empties `successors`, which were reached from `uninformed` uninformed nodes. A state goes into `absorbed` if the round informed no
-    /// new node or the last one, and otherwise into `active`.
+    /// Empties `successors`, which were reached from `uninformed` uninformed nodes. A state goes into
+    /// `absorbed` if the round informed no new node or the last one, and otherwise into `active`.
     fn store_successors(&mut self, uninformed: usize) {
         for remaining in self.successors.window() {
             let mass = self.successors.probability(remaining);

@@ -1,7 +1,9 @@
-//! The final state of an epidemic without a round limit, in the two modes in which nodes stop sending: push-once and limited.
+//! The final state of an epidemic without a round limit, in the two modes in which nodes stop sending:
+//! push-once and limited.
 //!
-//! The order in which informed nodes send does not affect which nodes are reached, so the model lets one node after the other send all
-//! its messages. If only j nodes are informed after j nodes have sent, no sender is left and the state is final.
+//! The order in which informed nodes send does not affect which nodes are reached, so the model lets one node
+//! after the other send all its messages. If only j nodes are informed after j nodes have sent, no sender is
+//! left and the state is final.
 
 use super::kernel::Kernel;
 use super::mass::Mass;
@@ -9,7 +11,8 @@ use super::trajectory::add_source_round;
 use super::work::Work;
 use crate::epidemic::{Mode, NoAnswer, Sender, Setting};
 
-/// Returns the distribution of uninformed nodes when no node has anything left to send, and a bound on its relative error.
+/// Returns the distribution of uninformed nodes when no node has anything left to send, and a bound on its
+/// relative error.
 pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result<(Mass, f64), NoAnswer> {
     let nodes = setting.nodes as usize;
     let mut batches = Batches::new(setting)?;
@@ -33,8 +36,8 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     Ok((final_mass, relative_error))
 }
 
-/// Applies the messages of the source to `mass`. In push-once mode the source is a special case: other nodes may exclude the node that
-/// informed them from their targets, but the source has no such node.
+/// Applies the messages of the source to `mass`. In push-once mode the source is a special case: other nodes
+/// may exclude the node that informed them from their targets, but the source has no such node.
 fn apply_source(
     setting: &Setting,
     batches: &mut Batches,

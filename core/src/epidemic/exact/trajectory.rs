@@ -3,7 +3,8 @@
 use super::mass::Mass;
 use crate::epidemic::{Answer, Method, Round, RoundsToAll, Setting};
 
-/// Minimum probability of informing all nodes for which the number of rounds needed can be computed accurately.
+/// Minimum probability of informing all nodes for which the number of rounds needed can be computed
+/// accurately.
 const MIN_P_ALL: f64 = 1e-12;
 
 /// The state after a round.
@@ -11,7 +12,8 @@ const MIN_P_ALL: f64 = 1e-12;
 pub(crate) struct SpreadState {
     /// The mean number of informed nodes.
     pub(crate) informed: f64,
-    /// The mean number of uninformed nodes. Stored separately, because `nodes - informed` would lose precision.
+    /// The mean number of uninformed nodes.
+    /// Stored separately, because `nodes - informed` would lose precision.
     pub(crate) uninformed: f64,
     /// The probability that at least one node is uninformed.
     pub(crate) p_not_all: f64,
@@ -36,7 +38,8 @@ impl SpreadState {
 /// The result of a computation over several rounds.
 #[derive(Clone, Debug)]
 pub(super) struct Trajectory {
-    /// The states after round 0, 1 and so on. The list ends early if nothing can change any more, and is empty if only the end is known.
+    /// The states after round 0, 1 and so on.
+    /// The list ends early if nothing can change any more, and is empty if only the end is known.
     pub(super) states: Vec<SpreadState>,
     /// The distribution of the number of uninformed nodes at the end.
     pub(super) final_mass: Mass,
@@ -44,7 +47,8 @@ pub(super) struct Trajectory {
     pub(super) messages: f64,
     /// The mean number of responses to pull requests.
     pub(super) responses: f64,
-    /// A bound on the relative rounding error of every probability. The error from dropping tiny probabilities is in `final_mass.dropped`.
+    /// A bound on the relative rounding error of every probability.
+    /// The error from dropping tiny probabilities is in `final_mass.dropped`.
     pub(super) relative_error: f64,
     /// The number of rounds until all nodes are informed, if rounds go on without a limit.
     pub(super) rounds_to_all: Option<RoundsToAll>,
@@ -71,10 +75,11 @@ impl Trajectory {
     }
 }
 
-/// Returns statistics of the number of rounds until all nodes are informed, given that they are all informed in the last of `states`.
+/// Returns statistics of the number of rounds until all nodes are informed, given that they are all informed
+/// in the last of `states`.
 pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
-    // The probability that the last node is informed between two states. It equals both the rise of `p_all` and the fall of `p_not_all`.
-    // Use whichever of the two is closer to 0, where floats are more precise.
+    // The probability that the last node is informed between two states. It equals both the rise of `p_all`
+    // and the fall of `p_not_all`. Use whichever of the two is closer to 0, where floats are more precise.
     let p_completes = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
         true => pair[1].p_all - pair[0].p_all,
         false => pair[0].p_not_all - pair[1].p_not_all,
@@ -119,7 +124,8 @@ pub(super) fn trivial_answer(nodes: u64) -> Answer {
     }
 }
 
-/// Adds the distribution of the number of uninformed nodes after the first round, in which only the source pushes.
+/// Adds the distribution of the number of uninformed nodes after the first round, in which only the source
+/// pushes.
 pub(super) fn add_source_round(setting: &Setting, mass: &mut Mass) {
     let contacts = setting.contacts();
     let uncontacted = (setting.nodes - 1 - contacts) as usize;

@@ -1,4 +1,5 @@
-//! A limit on the cost of a computation. It counts multiply-adds instead of time, so that every machine stops at the same point.
+//! A limit on the cost of a computation.
+//! It counts multiply-adds instead of time, so that every machine stops at the same point.
 
 use crate::epidemic::NoAnswer;
 
@@ -25,7 +26,8 @@ impl Work {
         remaining.map(|_| ()).ok_or(NoAnswer::TooLarge)
     }
 
-    /// Runs `compute` with a sub-budget of at most `limit` multiply-adds. Whatever `compute` spends is subtracted from this budget.
+    /// Runs `compute` with a sub-budget of at most `limit` multiply-adds.
+    /// Whatever `compute` spends is subtracted from this budget.
     pub(crate) fn with_limit<T>(&mut self, limit: u64, compute: impl FnOnce(&mut Work) -> T) -> T {
         let mut sub_budget = Work(self.0.min(limit));
         self.0 -= sub_budget.0;

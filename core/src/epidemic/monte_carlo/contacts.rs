@@ -1,6 +1,8 @@
-//! Draws the distinct, uniformly random peers that each node contacts, and decides which of these contacts are lost.
+//! Draws the distinct, uniformly random peers that each node contacts, and decides which of these contacts
+//! are lost.
 //!
-//! Contacts are drawn in blocks, so that the CPU can load the state of many targets in parallel. This module does not know what a contact does.
+//! Contacts are drawn in blocks, so that the CPU can load the state of many targets in parallel.
+//! This module does not know what a contact does.
 
 use std::collections::TryReserveError;
 
@@ -28,7 +30,8 @@ pub(super) struct Contacts {
     loss: SplitChance,
 }
 
-/// A 53-bit fixed-point probability, split into its high 32 and low 21 bits. Sampling rarely needs the low bits.
+/// A 53-bit fixed-point probability, split into its high 32 and low 21 bits.
+/// Sampling rarely needs the low bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct SplitChance {
     high: u64,
@@ -50,7 +53,8 @@ impl SplitChance {
         SplitChance { high: fixed_point >> 21, low: fixed_point & ((1 << 21) - 1) }
     }
 
-    /// Returns `true` with this probability. `bits` are the high 32 bits of a random number; its low 21 bits are drawn only to break a tie.
+    /// Returns `true` with this probability.
+    /// `bits` are the high 32 bits of a random number; its low 21 bits are drawn only to break a tie.
     fn sample(self, bits: u32, stream: &mut Stream) -> bool {
         let bits = u64::from(bits);
         bits < self.high || (bits == self.high && stream.next_word() >> 43 < self.low)
@@ -74,13 +78,15 @@ impl Contacts {
         if self.uses_rejection() { CONTACTS_PER_BLOCK / self.fanout.max(1) } else { 1 }
     }
 
-    /// Returns whether the fanout is small enough to draw distinct peers by rejection sampling instead of a shuffle.
+    /// Returns whether the fanout is small enough to draw distinct peers by rejection sampling instead of a
+    /// shuffle.
     fn uses_rejection(&self) -> bool {
         self.fanout <= 4
             || (self.fanout <= MAX_PAIRWISE_CONTACTS && 2 * self.fanout <= self.candidates as usize)
     }
 
-    /// Maps 32 random bits to a uniform candidate index (Lemire's method). Returns `None` if these bits would bias the result.
+    /// Maps 32 random bits to a uniform candidate index (Lemire's method).
+    /// Returns `None` if these bits would bias the result.
     #[inline(always)]
     fn index_from_bits(&self, bits: u32) -> Option<u32> {
         let product = u64::from(bits) * u64::from(self.candidates);
@@ -117,9 +123,11 @@ impl ContactSampler {
         self.permutation.clear();
     }
 
-    /// Draws `fanout` distinct targets per node, as one flat list. Accepts at most [`Contacts::nodes_per_block`] nodes.
+    /// Draws `fanout` distinct targets per node, as one flat list.
+    /// Accepts at most [`Contacts::nodes_per_block`] nodes.
     ///
-    /// `nodes[i]` never draws itself or `excluded[i]`. The target of a lost contact is the sender itself, so the contact has no effect.
+    /// `nodes[i]` never draws itself or `excluded[i]`.
+    /// The target of a lost contact is the sender itself, so the contact has no effect.
     pub(super) fn draw(
         &mut self,
         contacts: &Contacts,
@@ -150,9 +158,11 @@ impl ContactSampler {
         &self.targets
     }
 
-    /// Fills `targets` with `fanout` distinct candidate indices per node, and replaces lost contacts by [`LOST`].
+    /// Fills `targets` with `fanout` distinct candidate indices per node, and replaces lost contacts by
+    /// [`LOST`].
     ///
-    /// Without loss, each random 64-bit word yields two indices. With loss, it yields one index and whether that contact is lost.
+    /// Without loss, each random 64-bit word yields two indices.
+    /// With loss, it yields one index and whether that contact is lost.
     #[inline(always)]
     fn draw_by_rejection(&mut self, contacts: &Contacts, fanout: usize, stream: &mut Stream) {
         if contacts.loss.is_zero() {
@@ -188,7 +198,8 @@ impl ContactSampler {
         }
     }
 
-    /// Fills `targets` for one node by a partial Fisher-Yates shuffle of `permutation`, which may start as any permutation.
+    /// Fills `targets` for one node by a partial Fisher-Yates shuffle of `permutation`, which may start as
+    /// any permutation.
     fn draw_by_shuffle(&mut self, contacts: &Contacts, stream: &mut Stream) {
         if self.permutation.len() != contacts.candidates as usize {
             self.permutation.clear();
@@ -204,8 +215,9 @@ impl ContactSampler {
         }
     }
 
-    /// Converts the candidate indices in `targets` to node ids, and [`LOST`] to the sender's own id.
-    /// The candidates are all nodes except the sender and its excluded node, so an index is shifted past these two ids.
+    /// Converts the candidate indices in `targets` to node ids, and [`LOST`] to the sender's own id. The
+    /// candidates are all nodes except the sender and its excluded node, so an index is shifted past these
+    /// two ids.
     #[inline(always)]
     fn map_to_node_ids(&mut self, fanout: usize, nodes: &[u32], excluded: Option<&[u32]>) {
         let fanout = fanout.max(1);
@@ -243,7 +255,8 @@ fn redraw_duplicates(contacts: &Contacts, targets: &mut [u32], stream: &mut Stre
     }
 }
 
-/// Maps random `bits` to a uniform number in `0..bound` (Lemire's method), redrawing to avoid bias. `bound` is at most 2^32.
+/// Maps random `bits` to a uniform number in `0..bound` (Lemire's method), redrawing to avoid bias.
+/// `bound` is at most 2^32.
 fn uniform_below(bound: u64, bits: u32, stream: &mut Stream) -> usize {
     let mut product = u64::from(bits) * bound;
     if u64::from(product as u32) < bound {
@@ -261,7 +274,8 @@ mod tests {
     use crate::base::rng::Key;
     use std::collections::BTreeMap;
 
-    /// Counts how often node 2 draws each set of peers. It has six candidates: all others of seven nodes, or of eight nodes without node 5.
+    /// Counts how often node 2 draws each set of peers.
+    /// It has six candidates: all others of seven nodes, or of eight nodes without node 5.
     fn count_draws(fanout: u64, excluded: Option<&[u32]>, loss: f64, times: u32) -> BTreeMap<Vec<u32>, u32> {
         let contacts = Contacts::new(fanout, 6, Chance::new(loss).unwrap());
         let (mut sampler, mut stream) =
@@ -311,8 +325,8 @@ mod tests {
     #[test]
     fn probabilities_keep_their_precision_with_32_bits() {
         let mut stream = Key::new(2, "test").stream();
-        // The random bits are equal to the first 32 bits of the probability, so the remaining bits decide. These are 0 in the probability,
-        // so the event never happens.
+        // The random bits are equal to the first 32 bits of the probability, so the remaining bits decide.
+        // These are 0 in the probability, so the event never happens.
         let chance = Chance::new(3.0 / (1_u64 << 32) as f64).unwrap();
         assert!((0..1_000).all(|_| !SplitChance::new(chance).sample(3, &mut stream)));
         assert!(SplitChance::new(chance).sample(2, &mut stream));
@@ -326,7 +340,8 @@ mod tests {
 
     #[test]
     fn draws_below_a_large_bound_have_no_bias() {
-        // The bound is three quarters of 2^32. Without rejection, a third of the numbers would occur twice as often.
+        // The bound is three quarters of 2^32.
+        // Without rejection, a third of the numbers would occur twice as often.
         let bound = 3 << 30;
         let contacts = Contacts::new(1, bound, Chance::NEVER);
         let (mut sampler, mut stream) =

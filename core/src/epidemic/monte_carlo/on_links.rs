@@ -1,6 +1,7 @@
 //! Trials in which nodes contact only their neighbours.
 //!
-//! The code is not optimised: there is no exact result to check it against, and clusters with a topology are small.
+//! The code is not optimised: there is no exact result to check it against, and clusters with a topology are
+//! small.
 
 use std::sync::atomic::AtomicBool;
 
@@ -21,7 +22,8 @@ struct Infection {
 }
 
 impl TrialRunner {
-    /// Simulates one trial in which nodes contact only their neighbours, and records it in `waves`. Returns the number of messages.
+    /// Simulates one trial in which nodes contact only their neighbours, and records it in `waves`.
+    /// Returns the number of messages.
     pub(super) fn spread_on_links(
         &mut self,
         links: &Links,
@@ -45,7 +47,8 @@ impl TrialRunner {
                 let infection = infections[node];
                 let contact_count = match (self.mode, infection) {
                     (Mode::Push | Mode::PushPull, Some(_)) | (Mode::Pull | Mode::PushPull, None) => fanout,
-                    // An informed node still pulls, since more rumours might exist. That costs messages, but changes nothing.
+                    // An informed node still pulls, since more rumours might exist.
+                    // That costs messages, but changes nothing.
                     (Mode::Pull, Some(_)) => {
                         round_messages += fanout.min(links[node].len()) as u64;
                         continue;

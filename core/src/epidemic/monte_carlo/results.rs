@@ -9,7 +9,8 @@ use crate::epidemic::estimate::{Estimate, Moments};
 pub(super) struct Wave {
     pub(super) round: u32,
     pub(super) count: u32,
-    /// Where these nodes begin in the list of all informed nodes, which is sorted by the time of being informed.
+    /// Where these nodes begin in the list of all informed nodes, which is sorted by the time of being
+    /// informed.
     pub(super) first_index: usize,
 }
 
@@ -18,7 +19,8 @@ pub(super) struct Wave {
 pub struct Trials {
     /// Number of finished trials. It is lower than requested if the run was stopped.
     pub trials: u64,
-    /// The mean share of nodes, other than the source, that were informed at the end. 1 if the source is the only node.
+    /// The mean share of nodes, other than the source, that were informed at the end.
+    /// 1 if the source is the only node.
     pub delivery_rate: Estimate,
     /// The share of trials in which all nodes were informed.
     pub atomic_rate: Estimate,
@@ -26,13 +28,17 @@ pub struct Trials {
     pub trials_reached_all: u64,
     /// Number of nodes that were informed at the end, including the source.
     pub informed: Estimate,
-    /// Number of messages that were sent, including lost ones: pushes and pull requests, but not the responses to them.
+    /// Number of messages that were sent, including lost ones: pushes and pull requests, but not the
+    /// responses to them.
     pub messages: Estimate,
-    /// Number of rounds until all nodes were informed, over the trials in which this happened. `None` if there are no such trials.
+    /// Number of rounds until all nodes were informed, over the trials in which this happened.
+    /// `None` if there are no such trials.
     pub rounds_to_all: Option<RoundsToAll>,
-    /// Maps a round to the mean share of informed nodes after it, including the source. Omits rounds in which no trial informed a node.
+    /// Maps a round to the mean share of informed nodes after it, including the source.
+    /// Omits rounds in which no trial informed a node.
     pub shares: BTreeMap<u32, f64>,
-    /// Maps a final number of informed nodes, including the source, to the number of trials that ended with it.
+    /// Maps a final number of informed nodes, including the source, to the number of trials that ended with
+    /// it.
     pub histogram: BTreeMap<u64, u64>,
 }
 

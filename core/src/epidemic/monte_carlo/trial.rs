@@ -1,7 +1,9 @@
-//! Simulates single trials of spreading a rumour: which nodes are informed (learn the rumour), and in which round.
+//! Simulates single trials of spreading a rumour: which nodes are informed (learn the rumour), and in which
+//! round.
 //!
-//! No random numbers are drawn once the state cannot change any more, because all nodes are informed or all messages are lost. The number
-//! of messages is computed from the rounds in which nodes were informed. This module computes no statistics.
+//! No random numbers are drawn once the state cannot change any more, because all nodes are informed or all
+//! messages are lost. The number of messages is computed from the rounds in which nodes were informed. This
+//! module computes no statistics.
 
 use std::collections::TryReserveError;
 use std::ops::Range;
@@ -28,11 +30,14 @@ pub(super) struct TrialRunner {
     /// The neighbours of each node. `None` for the complete graph.
     pub(super) links: Option<Arc<Links>>,
     plan: ContactPlan,
-    /// One bit for each node: whether it is informed. The padding bits of the last word are set, so that they never pull.
+    /// One bit for each node: whether it is informed.
+    /// The padding bits of the last word are set, so that they never pull.
     informed_bits: Vec<u64>,
-    /// The informed nodes in the order in which they were informed. Entries from index `informed_count` on are unused.
+    /// The informed nodes in the order in which they were informed.
+    /// Entries from index `informed_count` on are unused.
     informed_order: Vec<u32>,
-    /// For each entry of `informed_order`, the node that informed it. Empty unless nodes skip their informer ([`Sender::LeftOut`]).
+    /// For each entry of `informed_order`, the node that informed it.
+    /// Empty unless nodes skip their informer ([`Sender::LeftOut`]).
     informed_by: Vec<u32>,
     informed_count: usize,
     /// The informed nodes, grouped by the round in which they were informed.
@@ -202,8 +207,8 @@ impl TrialRunner {
         }
     }
 
-    /// Returns the nodes that push in this round, as two ranges in `informed_order`. The first range pushes with the full fanout.
-    /// The second has fewer messages left than the fanout, and sends them now.
+    /// Returns the nodes that push in this round, as two ranges in `informed_order`. The first range pushes
+    /// with the full fanout. The second has fewer messages left than the fanout, and sends them now.
     fn senders(&mut self, round: u32) -> (Range<usize>, Range<usize>) {
         let has_finished =
             |wave: &Wave| u64::from(wave.round).saturating_add(self.plan.full_rounds) < u64::from(round);
@@ -237,7 +242,8 @@ impl TrialRunner {
             check_stop(stop)?;
             let block_end = senders.end.min(block_start + contacts.nodes_per_block());
             self.grow_informed_order((block_end - block_start) * contacts.fanout);
-            // If `informed_by` is filled, no node pushes back to its informer. The source, at index 0, has no informer.
+            // If `informed_by` is filled, no node pushes back to its informer.
+            // The source, at index 0, has no informer.
             let excluded = self.informed_by.get(block_start..block_end).filter(|_| block_start > 0);
             let targets =
                 self.sampler.draw(&contacts, &self.informed_order[block_start..block_end], excluded, stream);
@@ -258,7 +264,8 @@ impl TrialRunner {
         Ok(())
     }
 
-    /// Simulates the pulls of all uninformed nodes. Updates `informed_bits` last, so that a node answers pulls only from the next round on.
+    /// Simulates the pulls of all uninformed nodes.
+    /// Updates `informed_bits` last, so that a node answers pulls only from the next round on.
     fn pull(&mut self, stream: &mut Stream, stop: &AtomicBool) -> Result<(), Interrupted> {
         let old_count = self.informed_count;
         for index in 0..self.informed_bits.len() {
@@ -280,7 +287,8 @@ impl TrialRunner {
         Ok(())
     }
 
-    /// Draws the targets of the pending pulls, and appends the nodes with an informed target to `informed_order`.
+    /// Draws the targets of the pending pulls, and appends the nodes with an informed target to
+    /// `informed_order`.
     fn flush_pulls(&mut self, stream: &mut Stream) {
         if self.pending_pulls.is_empty() {
             return;
@@ -288,7 +296,8 @@ impl TrialRunner {
         self.grow_informed_order(self.pending_pulls.len());
         let targets = self.sampler.draw(&self.plan.pull, &self.pending_pulls, None, stream);
         for (node, targets) in self.pending_pulls.iter().zip(targets.chunks_exact(self.plan.pull.fanout)) {
-            // The lowest bit says whether any target is informed. Writing the node either way avoids an unpredictable branch.
+            // The lowest bit says whether any target is informed.
+            // Writing the node either way avoids an unpredictable branch.
             let target_bits = targets
                 .iter()
                 .fold(0, |bits, target| bits | self.informed_bits[*target as usize / 64] >> (target % 64));
@@ -298,7 +307,8 @@ impl TrialRunner {
         self.pending_pulls.clear();
     }
 
-    /// Grows `informed_order` to fit `additional` more nodes, plus one spare slot for the unconditional write in [`inform`].
+    /// Grows `informed_order` to fit `additional` more nodes, plus one spare slot for the unconditional write
+    /// in [`inform`].
     fn grow_informed_order(&mut self, additional: usize) {
         let max_len = self.nodes as usize + 1;
         let needed = max_len.min(self.informed_count + additional + 1);
@@ -310,7 +320,8 @@ impl TrialRunner {
         }
     }
 
-    /// Returns the number of messages that the finished trial sent, computed from the rounds in which nodes were informed.
+    /// Returns the number of messages that the finished trial sent, computed from the rounds in which nodes
+    /// were informed.
     fn count_messages(&self) -> u64 {
         let fanout = self.plan.source.fanout as u64;
         let count_wave_messages = |wave: &Wave| {
@@ -331,12 +342,14 @@ impl TrialRunner {
     }
 }
 
-/// Informs the targets and appends those that were uninformed to `order`. Returns the new number of informed nodes.
+/// Informs the targets and appends those that were uninformed to `order`.
+/// Returns the new number of informed nodes.
 fn inform(targets: &[u32], informed_bits: &mut [u64], order: &mut [u32], mut informed_count: usize) -> usize {
     for target in targets {
         let word = &mut informed_bits[*target as usize / 64];
         let bit = 1 << (target % 64);
-        // The entry is always written, and counted only if the target was uninformed. This avoids a branch that cannot be predicted.
+        // The entry is always written, and counted only if the target was uninformed.
+        // This avoids a branch that cannot be predicted.
         order[informed_count] = *target;
         informed_count += usize::from(*word & bit == 0);
         *word |= bit;

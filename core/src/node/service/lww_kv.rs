@@ -1,4 +1,5 @@
-//! The eventually consistent store lww-kv: two replicas, which may merge at each request. The write with the later timestamp wins.
+//! The eventually consistent store lww-kv: two replicas, which may merge at each request.
+//! The write with the later timestamp wins.
 
 use indexmap::IndexMap;
 
@@ -60,7 +61,8 @@ impl Replica {
         let current = self.values.get(key).map(|(value, _)| value);
         let (answer, new_value) = apply_request(&request, current);
         if let (Err(_), Some(current), Ask::Cas { from, .. }) = (&answer, current, &request) {
-            // Like Maelstrom's lww-kv, and unlike the other stores, print an expected string without quotes, and null as nothing.
+            // Like Maelstrom's lww-kv, and unlike the other stores, print an expected string without quotes,
+            // and null as nothing.
             let unquoted = match &*from.text() {
                 "null" => String::new(),
                 text => serde_json::from_str::<String>(text).unwrap_or_else(|_| edn::to_edn(from)),

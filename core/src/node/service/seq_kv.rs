@@ -1,7 +1,8 @@
-//! The sequentially consistent store seq-kv. A caller may read any state that is not older than the last one it has seen.
+//! The sequentially consistent store seq-kv.
+//! A caller may read any state that is not older than the last one it has seen.
 //!
-//! Maelstrom keeps the last 32 states, and has a bug: if a caller's last state is older than those, an index wraps around, and the caller may
-//! read backwards in time. Here, that caller reads one of the 32 states.
+//! Maelstrom keeps the last 32 states, and has a bug: if a caller's last state is older than those, an index
+//! wraps around, and the caller may read backwards in time. Here, that caller reads one of the 32 states.
 
 use indexmap::IndexMap;
 
@@ -20,7 +21,8 @@ pub(super) struct SeqKv {
 }
 
 impl SeqKv {
-    /// Serves a request from a random version that is at least as new as the caller's last one. Changes apply to the newest version.
+    /// Serves a request from a random version that is at least as new as the caller's last one.
+    /// Changes apply to the newest version.
     pub(super) fn handle(
         &mut self,
         caller: u32,

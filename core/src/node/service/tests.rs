@@ -63,7 +63,8 @@ fn timestamps_only_grow() {
     assert_eq!(services.ask(Service::LinTso, 0, r#"{"type": "read", "key": 0}"#), "nothing");
 }
 
-/// One caller writes 1, 2, 3, and so on. Another caller reads old values, but never a value older than one that it has already read.
+/// One caller writes 1, 2, 3, and so on.
+/// Another caller reads old values, but never a value older than one that it has already read.
 #[test]
 fn the_sequential_store_returns_old_states_but_never_goes_back() {
     let mut stale_reads = 0;
@@ -77,7 +78,8 @@ fn the_sequential_store_returns_old_states_but_never_goes_back() {
                 format!(r#"{{"type": "read_ok", "value": {newest}}}"#),
                 "a caller reads the value that it has just written"
             );
-            // The reader reads so rarely that between two reads the writer creates more states than the store keeps.
+            // The reader reads so rarely that between two reads the writer creates more states than the store
+            // keeps.
             if newest % 37 != 0 {
                 continue;
             }

@@ -32,7 +32,8 @@ impl VersionedMap {
         end.checked_sub(1).map(|last| &values[last].1)
     }
 
-    /// Creates the next version of the map, in which `key` has `value`. With `None`, the new version equals the previous one.
+    /// Creates the next version of the map, in which `key` has `value`.
+    /// With `None`, the new version equals the previous one.
     pub(super) fn push_version(&mut self, key: &Value, value: Option<Value>) {
         self.newest += 1;
         let Some(value) = value else { return };

@@ -1,6 +1,8 @@
-//! Lists the states that a crash can leave on a disk, so that `explore` can try each one that the parent module can draw.
+//! Lists the states that a crash can leave on a disk, so that `explore` can try each one that the parent
+//! module can draw.
 //!
-//! Scenario files name a state by its number, so the order of the list must not change. State 0 is that of the last finished sync.
+//! Scenario files name a state by its number, so the order of the list must not change.
+//! State 0 is that of the last finished sync.
 
 use serde_json::Value as Json;
 
@@ -62,7 +64,8 @@ impl<D: Data> CrashStates<D> {
         CrashStates { versions, states }
     }
 
-    /// Returns the highest number of a state. It is [`MAX_CRASH_STATES`] only if the list may lack some states.
+    /// Returns the highest number of a state.
+    /// It is [`MAX_CRASH_STATES`] only if the list may lack some states.
     pub(crate) fn last_number(&self) -> u32 {
         let count = match &self.states {
             States::Whole(distinct) => distinct.len(),
@@ -71,7 +74,8 @@ impl<D: Data> CrashStates<D> {
         (count - 1).min(MAX_STATES) as u32
     }
 
-    /// Returns the state with this number. The number [`MAX_CRASH_STATES`] stands for the state with all writes.
+    /// Returns the state with this number.
+    /// The number [`MAX_CRASH_STATES`] stands for the state with all writes.
     pub(crate) fn get(&self, number: u32) -> D {
         let number = number as usize;
         match &self.states {

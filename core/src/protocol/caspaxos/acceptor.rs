@@ -1,4 +1,5 @@
-//! The acceptor of a CASPaxos node: what it has promised and accepted for each key. This is all that must survive a crash.
+//! The acceptor of a CASPaxos node: what it has promised and accepted for each key.
+//! This is all that must survive a crash.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +7,8 @@ use super::register::Register;
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 
-/// The rank of a proposal: the greater ballot wins. No ballot is used twice, even after a lost disk, because `life` is random.
+/// The rank of a proposal: the greater ballot wins.
+/// No ballot is used twice, even after a lost disk, because `life` is random.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ballot {
     /// The round number. A proposer picks one above all rounds that it has seen.
@@ -40,7 +42,8 @@ pub(super) struct AcceptorSlot {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Acceptor(Vec<AcceptorSlot>);
 
-/// The outcome of a request to promise or accept. The error holds the greater ballot that the acceptor has already promised.
+/// The outcome of a request to promise or accept.
+/// The error holds the greater ballot that the acceptor has already promised.
 pub(super) type Vote<T> = Result<T, Ballot>;
 
 impl Acceptor {
@@ -60,7 +63,8 @@ impl Acceptor {
         self.slot(key).promised
     }
 
-    /// Promises to accept no proposal with a smaller ballot. Returns the last accepted register with its ballot.
+    /// Promises to accept no proposal with a smaller ballot.
+    /// Returns the last accepted register with its ballot.
     pub(super) fn promise(&mut self, key: &Value, ballot: Ballot) -> Vote<(Ballot, Register)> {
         let slot = self.slot(key);
         if slot.promised > ballot {

@@ -1,7 +1,9 @@
-//! The client side of a CASPaxos node: submits client requests to the leader of their key, and returns the answers.
+//! The client side of a CASPaxos node: submits client requests to the leader of their key, and returns the
+//! answers.
 //!
-//! Requests that arrive while a batch is in flight form the next batch. All nodes choose the same leader as long as it answers. A node
-//! that gets no answer submits the batch to the next leader. After the configured `patience`, its clients get a timeout error.
+//! Requests that arrive while a batch is in flight form the next batch. All nodes choose the same leader as
+//! long as it answers. A node that gets no answer submits the batch to the next leader. After the configured
+//! `patience`, its clients get a timeout error.
 
 use super::register::{Answer, Ask, Batch, BatchId, null};
 use super::{CasPaxos, Message, Submitted, Timer};
@@ -40,7 +42,8 @@ impl CasPaxos {
         self.submit_to_leader(key_index, ctx);
     }
 
-    /// Sends the batch in flight to the leader of the key at `key_index`, and starts the timeout for trying the next leader.
+    /// Sends the batch in flight to the leader of the key at `key_index`, and starts the timeout for trying
+    /// the next leader.
     fn submit_to_leader(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index(key_index) else { return };
         let Some((batch, _)) = &state.client_requests.in_flight else { return };
@@ -100,10 +103,12 @@ impl CasPaxos {
     }
 }
 
-/// Timeout for a leader's answer, as a multiple of the setting `retry`. It is longer because the leader may finish another proposal first.
+/// Timeout for a leader's answer, as a multiple of the setting `retry`.
+/// It is longer because the leader may finish another proposal first.
 const LEADER_TIMEOUT_IN_RETRIES: u64 = 3;
 
-/// Returns the leader of a key. The hash of the key selects the first leader, and each timeout moves on to the next node.
+/// Returns the leader of a key.
+/// The hash of the key selects the first leader, and each timeout moves on to the next node.
 fn choose_leader(key: &Value, timeouts: u64, ctx: &Context<'_, CasPaxos>) -> NodeId {
     let node_count = u64::from(ctx.nodes().present_count());
     let position = (hash_of(key) % node_count + timeouts) % node_count;

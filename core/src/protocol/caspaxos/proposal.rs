@@ -1,4 +1,5 @@
-//! The state of a proposal in progress: which nodes have promised or accepted, and which message is next. It sends nothing itself.
+//! The state of a proposal in progress: which nodes have promised or accepted, and which message is next.
+//! It sends nothing itself.
 
 use std::collections::BTreeSet;
 
@@ -47,7 +48,8 @@ impl Proposal {
         self.refused.clear();
     }
 
-    /// Records a promise from a node whose latest accepted state is `register`, with `accepted_ballot`. Keeps the newest such state.
+    /// Records a promise from a node whose latest accepted state is `register`, with `accepted_ballot`.
+    /// Keeps the newest such state.
     pub(super) fn record_promise(&mut self, from: NodeId, accepted_ballot: Ballot, register: Register) {
         if let PaxosPhase::Preparing { promised, newest } = &mut self.phase {
             promised.insert(from);
@@ -75,7 +77,8 @@ impl Proposal {
         true
     }
 
-    /// Starts phase 2 directly: the promises for `last_ballot`, this node's last decided proposal, also cover the next step of that ballot.
+    /// Starts phase 2 directly: the promises for `last_ballot`, this node's last decided proposal, also cover
+    /// the next step of that ballot.
     pub(super) fn skip_phase_1(&mut self, last_ballot: Ballot, register: Register) {
         self.ballot = Ballot { step: last_ballot.step.saturating_add(1), ..last_ballot };
         self.start_phase_2(register);
@@ -93,7 +96,8 @@ impl Proposal {
 
     /// Records a refusal. When more than `max_refusals` nodes have refused, the proposal is defeated.
     ///
-    /// Returns the maximum backoff if this refusal defeated the proposal. The backoff grows exponentially with the number of defeats.
+    /// Returns the maximum backoff if this refusal defeated the proposal.
+    /// The backoff grows exponentially with the number of defeats.
     pub(super) fn record_refusal(&mut self, from: NodeId, max_refusals: usize, retry: Span) -> Option<Span> {
         self.refused.insert(from);
         if self.refused.len() <= max_refusals || matches!(self.phase, PaxosPhase::Defeated) {

@@ -1,7 +1,9 @@
-//! The replicated state of a key: its value, and which requests have been served. It knows nothing about ballots.
+//! The replicated state of a key: its value, and which requests have been served.
+//! It knows nothing about ballots.
 //!
-//! A node cannot always tell whether its proposal was decided, so it may propose the same batch again. The register therefore stores the
-//! last batch that it served for each node, with the answers, and serves no batch twice.
+//! A node cannot always tell whether its proposal was decided, so it may propose the same batch again. The
+//! register therefore stores the last batch that it served for each node, with the answers, and serves no
+//! batch twice.
 
 use std::sync::Arc;
 
@@ -89,7 +91,8 @@ pub(super) fn null() -> Value {
 }
 
 impl Register {
-    /// Applies a batch at most once, and stores its answers. Detects duplicates by node, incarnation (`life`) and sequence number.
+    /// Applies a batch at most once, and stores its answers.
+    /// Detects duplicates by node, incarnation (`life`) and sequence number.
     pub(super) fn serve(&mut self, batch: &Batch) {
         let index = self.served.iter().position(|last| (last.node, last.life) == (batch.node, batch.life));
         if index.is_some_and(|index| self.served[index].number >= batch.number) {
@@ -115,7 +118,8 @@ impl Register {
         }
     }
 
-    /// Returns the stored answers to a batch of `node`, or `None` unless it is the last batch served for that incarnation of the node.
+    /// Returns the stored answers to a batch of `node`, or `None` unless it is the last batch served for that
+    /// incarnation of the node.
     pub(super) fn answers(&self, node: NodeId, BatchId { incarnation, seq }: BatchId) -> Option<&[Answer]> {
         let is_match = |last: &&Served| (last.node, last.life, last.number) == (node, incarnation, seq);
         self.served.iter().find(is_match).map(|served| &served.answers[..])

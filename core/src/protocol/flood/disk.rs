@@ -1,4 +1,5 @@
-//! The persistent state of a flood node, and the nonces that distinguish its disks. It knows nothing about the node's behaviour.
+//! The persistent state of a flood node, and the nonces that distinguish its disks.
+//! It knows nothing about the node's behaviour.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,8 @@ pub struct Durable {
     pub(super) peer_disks: BTreeMap<NodeId, u64>,
 }
 
-/// A mechanism that preserves values through a fault. Each can be switched off, to see which faults it protects against.
+/// A mechanism that preserves values through a fault.
+/// Each can be switched off, to see which faults it protects against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "FloodSafeguard")]
@@ -46,14 +48,16 @@ pub(super) enum Disk {
 }
 
 impl Durable {
-    /// Whether `disk` is the nonce of the peer's current disk, as far as this node knows. If not, the peer may have lost its values.
+    /// Whether `disk` is the nonce of the peer's current disk, as far as this node knows.
+    /// If not, the peer may have lost its values.
     pub(super) fn is_current_disk(&self, peer: NodeId, disk: u64) -> bool {
         self.peer_disks.get(&peer).is_none_or(|latest| *latest == disk)
     }
 }
 
 impl Disk {
-    /// Returns the nonce, or 0 for a blank disk. The disk stays blank only if `retry` is null, in which case no nonce is needed.
+    /// Returns the nonce, or 0 for a blank disk.
+    /// The disk stays blank only if `retry` is null, in which case no nonce is needed.
     pub(super) const fn nonce(self) -> u64 {
         match self {
             Disk::Blank => 0,

@@ -1,4 +1,5 @@
-//! The message cache: the values that a node has seen during its last few heartbeats. This module sends nothing.
+//! The message cache: the values that a node has seen during its last few heartbeats.
+//! This module sends nothing.
 
 use super::Arrival;
 use crate::base::hash::IndexMap;
@@ -56,7 +57,8 @@ impl Cache {
 
     /// Returns a requested value with its hop count, and records the answer.
     ///
-    /// Returns `None` if the value has expired, if the peer has the value, or if the peer has requested it too often.
+    /// Returns `None` if the value has expired, if the peer has the value, or if the peer has requested it
+    /// too often.
     pub(super) fn serve_request(&mut self, id: u64, peer: NodeId) -> Option<(Value, u32)> {
         let entry = self.entries.get_mut(&id)?;
         let State::Delivered { value, hops } = &entry.state else { return None };

@@ -34,19 +34,20 @@ pub struct Config {
     /// How long two nodes stay out of each other's mesh after one has removed the other (PRUNE).
     #[serde(deserialize_with = "null_as_zero")]
     pub prune_backoff: Span,
-    /// Minimum size of a value whose arrival a node reports to its mesh (IDONTWANT), so that it gets no further copies; null for never.
+    /// Minimum size of a value whose arrival a node reports to its mesh (IDONTWANT), so that it gets no
+    /// further copies; null for never.
     pub idontwant: Option<ByteSize>,
     /// Whether a node sends the values of its own clients to all neighbours, instead of only to its mesh.
     pub flood_publish: bool,
     /// Time that a node needs to check a value, before it delivers and forwards the value.
     #[serde(deserialize_with = "null_as_zero")]
     pub validation: Span,
-    /// Silence after which a node removes a mesh neighbour; null for never. With it, mesh neighbours exchange a short message at each heartbeat.
-    /// It stands for a closed connection, which libp2p would notice.
+    /// Silence after which a node removes a mesh neighbour; null for never. With it, mesh neighbours exchange
+    /// a short message at each heartbeat. It stands for a closed connection, which libp2p would notice.
     #[serde(deserialize_with = "period")]
     pub alive: Option<Span>,
-    /// Time between two comparisons of a node's values with those of a random peer; null for never. GossipSub has no such repair, so it loses
-    /// values in outages that last longer than `gossip_windows`.
+    /// Time between two comparisons of a node's values with those of a random peer; null for never.
+    /// GossipSub has no such repair, so it loses values in outages that last longer than `gossip_windows`.
     #[serde(deserialize_with = "period")]
     pub anti_entropy: Option<Span>,
 }
@@ -112,7 +113,8 @@ impl Config {
 }
 
 impl<'de> Deserialize<'de> for Config {
-    /// Parses and validates the settings. This is no recursion: `remote = "Self"` turns the derived code into an inherent function.
+    /// Parses and validates the settings.
+    /// This is no recursion: `remote = "Self"` turns the derived code into an inherent function.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Config, D::Error> {
         let config = Config::deserialize(deserializer)?;
         config.validation_error().map_or(Ok(config), |text| Err(de::Error::custom(text)))

@@ -1,10 +1,12 @@
-//! The mesh: the neighbours to which a node forwards every value. This module keeps its size within bounds, and knows no values.
+//! The mesh: the neighbours to which a node forwards every value.
+//! This module keeps its size within bounds, and knows no values.
 
 use super::{Config, Ctx, Message};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// The mesh neighbours of a node, and the removed neighbours that it may not add again yet. Both lists are short, so searches are linear.
+/// The mesh neighbours of a node, and the removed neighbours that it may not add again yet.
+/// Both lists are short, so searches are linear.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Mesh {
     members: Vec<Member>,
@@ -30,7 +32,8 @@ struct Backoff {
 enum Removal {
     /// One of the two nodes sent PRUNE. Neither may graft the other until the back-off ends.
     Pruned,
-    /// The neighbour was silent for too long. This node does not choose it until the back-off ends, but accepts its GRAFT.
+    /// The neighbour was silent for too long.
+    /// This node does not choose it until the back-off ends, but accepts its GRAFT.
     Silent,
 }
 
@@ -75,7 +78,8 @@ impl Mesh {
         self.members.retain(|member| ctx.neighbours().contains(member.id));
     }
 
-    /// Removes silent neighbours, and then grafts or prunes random ones if the mesh is too small or too large.
+    /// Removes silent neighbours, and then grafts or prunes random ones if the mesh is too small or too
+    /// large.
     pub(super) fn maintain(&mut self, ctx: &mut Ctx<'_>) {
         let (now, &Config { d, d_low, d_high, alive, .. }) = (ctx.now(), ctx.config());
         self.backoffs.retain(|backoff| backoff.until > now);

@@ -1,6 +1,8 @@
-//! The JSON form of [`Message`]. It differs from the Rust form in one point: the author of a value is a key of the message.
+//! The JSON form of [`Message`].
+//! It differs from the Rust form in one point: the author of a value is a key of the message.
 //!
-//! Users' code writes and matches the variants of `Message`, so they cannot gain a field. In Rust the value itself names its author.
+//! Users' code writes and matches the variants of `Message`, so they cannot gain a field.
+//! In Rust the value itself names its author.
 
 use serde::{Deserialize, Serialize};
 

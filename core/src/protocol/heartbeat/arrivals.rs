@@ -50,7 +50,8 @@ impl ArrivalWindow {
         }
     }
 
-    /// Returns φ = -log10(p), where p is the probability that a heartbeat arrives later than `now`. Assumes normally distributed intervals.
+    /// Returns φ = -log10(p), where p is the probability that a heartbeat arrives later than `now`.
+    /// Assumes normally distributed intervals.
     pub(super) fn phi(&self, now: Time, period: Span) -> f64 {
         let count = self.intervals_ms.len() as f64;
         let mean = self.mean_millis();
@@ -64,7 +65,8 @@ impl ArrivalWindow {
         -libm::log10(probability.max(f64::MIN_POSITIVE))
     }
 
-    /// Returns φ for exponentially distributed intervals, as in Cassandra's gms/FailureDetector.java: -log10(exp(-silence / mean)).
+    /// Returns φ for exponentially distributed intervals, as in Cassandra's gms/FailureDetector.java:
+    /// -log10(exp(-silence / mean)).
     fn exponential_phi(&self, now: Time) -> f64 {
         to_millis(now.since(self.last_arrival)) / self.mean_millis() / std::f64::consts::LN_10
     }
@@ -83,10 +85,12 @@ fn to_millis(span: Span) -> f64 {
     span.as_nanos() as f64 / 1e6
 }
 
-/// Simulates `count` heartbeats at normally distributed intervals. Returns the shares that arrive only after φ exceeds 1, 2 and 3.
+/// Simulates `count` heartbeats at normally distributed intervals.
+/// Returns the shares that arrive only after φ exceeds 1, 2 and 3.
 pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
     let mut stream = Key::new(1, "phi").stream();
-    // The sum of twelve uniform numbers is close to a normal distribution, here with a mean of 1 s and a deviation of 200 ms.
+    // The sum of twelve uniform numbers is close to a normal distribution, here with a mean of 1 s and a
+    // deviation of 200 ms.
     let mut draw_interval = || {
         let sum: u64 = (0..12).map(|_| stream.below(200_000_000)).sum();
         Span::from_nanos(sum - 200_000_000)
@@ -111,7 +115,8 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
 mod tests {
     use super::*;
 
-    /// Hayashibara et al., section 4: with φ = 1, 2 and 3, about 10 %, 1 % and 0.1 % of the heartbeats are wrongly taken for missing.
+    /// Hayashibara et al., section 4: with φ = 1, 2 and 3, about 10 %, 1 % and 0.1 % of the heartbeats are
+    /// wrongly taken for missing.
     #[test]
     fn phi_predicts_the_false_alarm_rate() {
         let rates = false_alarm_rates(100_000);

@@ -1,8 +1,10 @@
-//! HyParView: each node keeps a few neighbours, and a longer list of other nodes that can replace them (Leitão, Pereira and Rodrigues,
-//! "HyParView: a membership protocol for reliable gossip-based broadcast", 2007).
+//! HyParView: each node keeps a few neighbours, and a longer list of other nodes that can replace them
+//! (Leitão, Pereira and Rodrigues, "HyParView: a membership protocol for reliable gossip-based broadcast",
+//! 2007).
 //!
-//! The paper relies on TCP to notice failures. Here neighbours exchange a heartbeat in each period. A node counts as failed if it is a
-//! neighbour and stays silent for three periods, or if it does not answer an invitation to become a neighbour within the period.
+//! The paper relies on TCP to notice failures. Here neighbours exchange a heartbeat in each period. A node
+//! counts as failed if it is a neighbour and stays silent for three periods, or if it does not answer an
+//! invitation to become a neighbour within the period.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +30,8 @@ pub struct Views {
     pub walk: u32,
     /// Number of steps left in the walk when the new node is remembered as a replacement (PRWL).
     pub passive_walk: u32,
-    /// Interval of signs of life, and of exchanges of replacements. A neighbour that is silent for three intervals is replaced.
+    /// Interval of signs of life, and of exchanges of replacements.
+    /// A neighbour that is silent for three intervals is replaced.
     #[serde(deserialize_with = "interval")]
     pub period: Span,
 }
@@ -119,7 +122,8 @@ pub(super) struct PartialView {
     sent_in_shuffle: Vec<NodeId>,
     /// The nodes that were asked to become neighbours, and have not answered.
     invited: BTreeSet<NodeId>,
-    /// Number of nodes that may still be invited in this period. The limit prevents endless invitations if all candidates refuse.
+    /// Number of nodes that may still be invited in this period.
+    /// The limit prevents endless invitations if all candidates refuse.
     invitations_left: u32,
     /// Changes of `active` that Plumtree has not yet applied to its tree.
     pub(super) changes: Vec<NeighbourChange>,
@@ -182,7 +186,8 @@ impl PartialView {
         node == me || self.active.contains_key(&node) || self.passive.contains(&node)
     }
 
-    /// Makes `node` a neighbour, and returns whether it is new. If the active view is full, moves a random neighbour to the passive view.
+    /// Makes `node` a neighbour, and returns whether it is new.
+    /// If the active view is full, moves a random neighbour to the passive view.
     fn add_active(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) -> bool {
         if !is_peer(node, ctx) || self.active.contains_key(&node) {
             return false;
@@ -205,7 +210,8 @@ impl PartialView {
         self.changes.push(NeighbourChange::Down(neighbour));
     }
 
-    /// Adds `node` to the passive view, unless it is already known. If the view is full, evicts a random node.
+    /// Adds `node` to the passive view, unless it is already known.
+    /// If the view is full, evicts a random node.
     fn add_passive(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) {
         if !is_peer(node, ctx) || self.is_known(node, ctx.me()) {
             return;
@@ -218,7 +224,8 @@ impl PartialView {
         self.passive.insert(node);
     }
 
-    /// Adds the nodes of a shuffle to the passive view. To make room, prefers to evict the nodes in `sent`, which the peer now knows.
+    /// Adds the nodes of a shuffle to the passive view.
+    /// To make room, prefers to evict the nodes in `sent`, which the peer now knows.
     fn merge_shuffle(&mut self, config: &Views, nodes: Vec<NodeId>, mut sent: Vec<NodeId>, ctx: Ctx<'_, '_>) {
         for node in nodes {
             while !self.is_known(node, ctx.me())
@@ -297,7 +304,8 @@ impl PartialView {
                 let sent = std::mem::take(&mut self.sent_in_shuffle);
                 self.merge_shuffle(config, nodes, sent, ctx);
             }
-            // Only the sender thinks that the two nodes are neighbours, for example because a `Disconnect` was lost.
+            // Only the sender thinks that the two nodes are neighbours, for example because a `Disconnect`
+            // was lost.
             ViewMessage::Alive if !self.active.contains_key(&from) => {
                 send(ctx, from, ViewMessage::Disconnect)
             }
@@ -333,7 +341,8 @@ impl PartialView {
         }
     }
 
-    /// Invites one node of the passive view for each missing neighbour. Joins again if both views are empty and no invitation is open.
+    /// Invites one node of the passive view for each missing neighbour.
+    /// Joins again if both views are empty and no invitation is open.
     fn invite_neighbours(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let mut candidates: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
         if self.active.is_empty() && candidates.is_empty() && self.invited.is_empty() {
@@ -362,7 +371,8 @@ mod tests {
         cluster
     }
 
-    /// In a random list, each node is as likely as any other. If shuffles preferred some, they would soon fill all lists.
+    /// In a random list, each node is as likely as any other.
+    /// If shuffles preferred some, they would soon fill all lists.
     #[test]
     fn ids_have_no_influence_on_the_replacements() {
         let cluster = overlay(300, 1);

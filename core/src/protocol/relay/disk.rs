@@ -1,4 +1,5 @@
-//! The persistent state of a relay node: all its values, accessible by stream. It knows nothing about the node's behaviour.
+//! The persistent state of a relay node: all its values, accessible by stream.
+//! It knows nothing about the node's behaviour.
 
 use std::hash::{Hash, Hasher};
 
@@ -27,8 +28,9 @@ pub struct Durable {
 
 /// For each stream, the positions of its values in the list of all values.
 ///
-/// Each append to a stream is a numbered *write*, and the writes of a stream form a backward linked list. A separate `Vec` for each stream
-/// would take too much memory, because a large cluster has very many short streams.
+/// Each append to a stream is a numbered *write*, and the writes of a stream form a backward linked list. A
+/// separate `Vec` for each stream would take too much memory, because a large cluster has very many short
+/// streams.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct WriteChains {
     /// For each write, the previous write to the same stream.
@@ -36,7 +38,8 @@ struct WriteChains {
     previous: Vec<u32>,
     /// The last write to each stream, by stream index.
     last: Vec<u32>,
-    /// The writes whose value was already in the list of all values, as (write number, position in that list).
+    /// The writes whose value was already in the list of all values, as (write number, position in that
+    /// list).
     #[serde(rename = "again")]
     duplicates: Vec<(u32, u32)>,
 }
@@ -66,7 +69,8 @@ impl WriteChains {
         let writes = std::iter::successors(last, move |write| to_option(self.previous[*write as usize]));
         writes.map(|write| match self.duplicates.binary_search_by_key(&write, |(seq, _)| *seq) {
             Ok(index) => self.duplicates[index].1,
-            // Not a duplicate. Only such writes append a value, so its position is the number of earlier writes minus the duplicates among them.
+            // Not a duplicate. Only such writes append a value, so its position is the number of earlier
+            // writes minus the duplicates among them.
             Err(earlier_duplicates) => write - earlier_duplicates as u32,
         })
     }
@@ -98,7 +102,8 @@ impl Durable {
         self.interner.iter()
     }
 
-    /// Returns each `(id, length)` as `(stream, id, length)`, sorted by stream. Unlike ids, streams sort the same on every node.
+    /// Returns each `(id, length)` as `(stream, id, length)`, sorted by stream.
+    /// Unlike ids, streams sort the same on every node.
     pub(super) fn sort_by_stream(
         &self,
         mut lengths: Vec<(StreamId, u64)>,
@@ -123,7 +128,8 @@ impl Durable {
     }
 }
 
-/// The hash ignores streams without values, because a node writes nothing to disk when it only learns that a stream exists.
+/// The hash ignores streams without values, because a node writes nothing to disk when it only learns that a
+/// stream exists.
 impl Hash for Durable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.disk.hash(state);
@@ -141,7 +147,8 @@ pub(super) struct OutOfOrderBatches {
     len: usize,
 }
 
-/// Maximum number of batches that wait for earlier values. Further batches are dropped, and their values are queried from a peer later.
+/// Maximum number of batches that wait for earlier values.
+/// Further batches are dropped, and their values are queried from a peer later.
 const MAX_OUT_OF_ORDER_BATCHES: usize = 1_000;
 
 impl OutOfOrderBatches {
@@ -152,7 +159,8 @@ impl OutOfOrderBatches {
         }
     }
 
-    /// Removes a batch that can be appended without a gap to a stream of this `length`. Returns its start offset and its values.
+    /// Removes a batch that can be appended without a gap to a stream of this `length`.
+    /// Returns its start offset and its values.
     pub(super) fn take(&mut self, stream: Stream, length: u64) -> Option<(u64, Vec<Value>)> {
         let batches = self.batches.get_mut(&stream)?;
         let index = batches.iter().position(|(start, _)| *start <= length)?;

@@ -12,7 +12,8 @@ use crate::node::Context;
 use crate::workload::broadcast::Event;
 
 impl Relay {
-    /// Handles a message: updates what is known about the sender, stores the values, and sends or schedules the replies.
+    /// Handles a message: updates what is known about the sender, stores the values, and sends or schedules
+    /// the replies.
     pub(super) fn handle_message(&mut self, from: NodeId, message: Relayed, ctx: &mut Context<'_, Relay>) {
         self.restart_silence_timeout(from, ctx);
         // Look up each stream only once, because large clusters have many streams.
@@ -23,7 +24,8 @@ impl Relay {
             DiskChange::Same => {}
             DiskChange::Replaced => self.needs_flush = true,
             DiskChange::Lost => {
-                // The sender seems to have lost this disk since, so the message may be stale. Keep only its values, and query the sender.
+                // The sender seems to have lost this disk since, so the message may be stale.
+                // Keep only its values, and query the sender.
                 let should_query =
                     peer.open_query.is_none() && self.config.without != Some(Safeguard::AskAfterDisks);
                 self.merge_batches(&stream_ids, message.data, ctx);
@@ -70,7 +72,8 @@ impl Relay {
         self.probe_early(from, ctx);
     }
 
-    /// Returns how many values the sender has of each stream that `message` mentions. `stream_ids[i]` is the stream of batch `i`.
+    /// Returns how many values the sender has of each stream that `message` mentions.
+    /// `stream_ids[i]` is the stream of batch `i`.
     fn sender_lengths(&mut self, message: &Relayed, stream_ids: &[StreamId]) -> Vec<(StreamId, u64)> {
         let mut lengths = Vec::with_capacity(message.have.len() + stream_ids.len());
         for &(node, disk, length) in message.have.iter().filter(|(.., length)| *length > 0) {
@@ -80,7 +83,8 @@ impl Relay {
         lengths
     }
 
-    /// Records what a message reveals about its sender, and updates the sender's timeouts. `stream_ids[i]` is the stream of batch `i`.
+    /// Records what a message reveals about its sender, and updates the sender's timeouts.
+    /// `stream_ids[i]` is the stream of batch `i`.
     fn update_peer_state(
         &mut self,
         from: NodeId,
@@ -97,7 +101,8 @@ impl Relay {
             peer.last_clock = Some((clock, ctx.now()));
         }
         for (id, batch) in stream_ids.iter().zip(&message.data) {
-            // The sender retransmitted acknowledged values, so the acknowledgement was lost and must be resent.
+            // The sender retransmitted acknowledged values, so the acknowledgement was lost and must be
+            // resent.
             if batch.end() <= peer.reported.len_of(*id) {
                 peer.reported.lower(*id, batch.start);
             }
@@ -111,7 +116,8 @@ impl Relay {
         }
     }
 
-    /// Appends each batch to its stream, `stream_ids[i]` for batch `i`. A batch that would leave a gap is buffered until the gap is filled.
+    /// Appends each batch to its stream, `stream_ids[i]` for batch `i`.
+    /// A batch that would leave a gap is buffered until the gap is filled.
     fn merge_batches(&mut self, stream_ids: &[StreamId], batches: Vec<Batch>, ctx: &mut Context<'_, Relay>) {
         for (&id, batch) in stream_ids.iter().zip(batches) {
             let (stream, hops) = (batch.stream(), batch.hops);

@@ -24,31 +24,36 @@ pub struct Relayed {
     pub hub: NodeId,
     /// Total number of values that the sender has.
     pub count: u64,
-    /// Acknowledgement: for each stream (see [`Batch`]), its node, its disk id, and how many of its values the sender has.
-    /// A stream is left out if the receiver already knows that count from an earlier message or from `data`.
+    /// Acknowledgement: for each stream (see [`Batch`]), its node, its disk id, and how many of its values
+    /// the sender has. A stream is left out if the receiver already knows that count from an earlier message
+    /// or from `data`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub have: Vec<(NodeId, u64, u64)>,
     /// Values that the receiver may lack.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub data: Vec<Batch>,
-    /// The id of a query. If set, the receiver must answer at once with all values that the sender lacks according to `have`.
+    /// The id of a query.
+    /// If set, the receiver must answer at once with all values that the sender lacks according to `have`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub want: Option<u64>,
     /// The id of the query that this message answers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answer: Option<u64>,
-    /// Set when a hub sends its collected values (a flush): the minimum time until its next flush, or zero for an extra, unscheduled flush.
+    /// Set when a hub sends its collected values (a flush): the minimum time until its next flush, or zero
+    /// for an extra, unscheduled flush.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flush: Option<Span>,
     /// The sender's clock at the time of sending. Only messages to the hub have it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock: Option<Time>,
-    /// Timestamp echo for measuring the round-trip time: the receiver's last `clock`, and how long the sender has held it.
+    /// Timestamp echo for measuring the round-trip time: the receiver's last `clock`, and how long the sender
+    /// has held it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub echo: Option<(Time, Span)>,
 }
 
-/// Consecutive values of a stream. A stream has the values that one node received from clients while it had one disk.
+/// Consecutive values of a stream.
+/// A stream has the values that one node received from clients while it had one disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Batch {
     /// The node that received the values from clients.
@@ -57,7 +62,8 @@ pub struct Batch {
     pub disk: u64,
     /// Index of the first value in the stream.
     pub start: u64,
-    /// Hop count from the origin, including this message; `None` if the values were ever sent in the answer to a query.
+    /// Hop count from the origin, including this message; `None` if the values were ever sent in the answer
+    /// to a query.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hops: Option<u32>,
     /// The values.
@@ -77,7 +83,8 @@ impl Batch {
 }
 
 impl Relayed {
-    /// Returns the round-trip time, if the message echoes a timestamp of this node. `now` is the time of arrival.
+    /// Returns the round-trip time, if the message echoes a timestamp of this node.
+    /// `now` is the time of arrival.
     pub(super) fn rtt(&self, now: Time) -> Option<Span> {
         let (sent_at, peer_delay) = self.echo?;
         let elapsed = now.as_nanos().checked_sub(sent_at.as_nanos())?;

@@ -31,7 +31,8 @@ const FIRST_SILENCE_TIMEOUT: Span = Span::from_secs(3);
 /// How long a node waits for the first message from its hub when it starts later, with a blank disk.
 const BLANK_DISK_TIMEOUT: Span = Span::from_secs(1);
 
-/// How long a node waits for the next message from its hub. The time doubles after each timeout, up to [`MAX_SILENCE_TIMEOUT`].
+/// How long a node waits for the next message from its hub.
+/// The time doubles after each timeout, up to [`MAX_SILENCE_TIMEOUT`].
 const SILENCE_TIMEOUT: Span = Span::from_secs(10);
 const MAX_SILENCE_TIMEOUT: Span = Span::from_secs(30);
 
@@ -49,7 +50,8 @@ impl Relay {
         self.peers.get(&node).is_some_and(|peer| peer.is_ahead(self.durable.lengths()))
     }
 
-    /// Handles [`Timer::Pull`]: queries a peer that has the missing values. After a timeout, prefers a different peer.
+    /// Handles [`Timer::Pull`]: queries a peer that has the missing values.
+    /// After a timeout, prefers a different peer.
     pub(super) fn pull_missing_values(&mut self, ctx: &mut Context<'_, Relay>) {
         let Some(Pull { peer, stage }) = self.pull.take() else { return };
         let mut candidates = self.known_peers_where(|node| self.is_ahead(node));
@@ -67,7 +69,8 @@ impl Relay {
         self.send_message(target, SendPlan::QUERY, ctx);
     }
 
-    /// Handles the answer to a query for missing values. If this node still lacks values, schedules a query to a peer that has them.
+    /// Handles the answer to a query for missing values.
+    /// If this node still lacks values, schedules a query to a peer that has them.
     pub(super) fn finish_pull(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if self.pull == Some(Pull { peer: from, stage: PullStage::Queried }) {
             self.pull = None;
@@ -86,7 +89,8 @@ impl Relay {
         }
     }
 
-    /// Restarts the silence timeout if the message came from the hub. A root has no hub, so any message restarts its timeout.
+    /// Restarts the silence timeout if the message came from the hub.
+    /// A root has no hub, so any message restarts its timeout.
     pub(super) fn restart_silence_timeout(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if from == self.hub || self.is_root(ctx) {
             // If this timer fires, the next timeout is twice as long.
@@ -114,7 +118,8 @@ impl Relay {
             (0, Time::ZERO) => FIRST_SILENCE_TIMEOUT,
             // A node that starts later without values may have lost its disk, so it queries sooner.
             (0, _) => BLANK_DISK_TIMEOUT,
-            // A restarted node may have missed many values. It queries from a timer, because a host may not allow sending in `start`.
+            // A restarted node may have missed many values.
+            // It queries from a timer, because a host may not allow sending in `start`.
             _ => Span::ZERO,
         };
         ctx.set_timer(Timer::Heartbeat, timeout);

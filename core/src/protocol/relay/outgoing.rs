@@ -10,7 +10,8 @@ use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::node::Context;
 
-/// The `flush_period` that marks a follow-up flush: an extra flush for late values, which does not delay the next regular flush.
+/// The `flush_period` that marks a follow-up flush: an extra flush for late values, which does not delay the
+/// next regular flush.
 pub(super) const FOLLOW_UP_FLUSH: Span = Span::ZERO;
 
 /// Minimum time between two follow-up flushes (additional flushes for late values), in flush periods.
@@ -21,7 +22,8 @@ const FOLLOW_UP_INTERVAL_IN_PERIODS: u64 = 4;
 pub(super) enum Include {
     /// No values, only the stream lengths that this node has.
     Digest,
-    /// The values that this node forwards to its hub: those from its own clients, and those that other nodes pushed to this node.
+    /// The values that this node forwards to its hub: those from its own clients, and those that other nodes
+    /// pushed to this node.
     Forwarded,
     /// All values that the peer lacks.
     All,
@@ -49,25 +51,29 @@ impl SendPlan {
 }
 
 impl Relay {
-    /// Builds and sends the message that `plan` describes, records what the peer was sent, and starts the timeouts for its reply.
+    /// Builds and sends the message that `plan` describes, records what the peer was sent, and starts the
+    /// timeouts for its reply.
     pub(super) fn send_message(&mut self, to: NodeId, plan: SendPlan, ctx: &mut Context<'_, Relay>) {
         let (hub, now) = (self.hub, ctx.now());
         let query_id = plan.is_query.then_some(self.next_query_id);
         self.next_query_id += u64::from(plan.is_query);
         self.messages_sent += 1;
-        // The peer is taken out of the map until the message is sent, so that `self` can be borrowed meanwhile.
+        // The peer is taken out of the map until the message is sent, so that `self` can be borrowed
+        // meanwhile.
         let mut peer = std::mem::take(self.peers.entry(to).or_default());
         if plan.is_query || plan.answered_query.is_some() {
             peer.reported.clear();
         }
         if plan.answered_query.is_some() && self.config.without != Some(Safeguard::SendAgain) {
-            // The query lists what the peer has. Resend everything else, because earlier messages may have been lost.
+            // The query lists what the peer has.
+            // Resend everything else, because earlier messages may have been lost.
             peer.sent.clear();
         }
         let batches = self.build_batches(&mut peer, plan);
         let unreported_lengths = self.take_unreported_lengths(&mut peer);
         if plan.include == Include::Forwarded || !peer.is_behind(self.durable.lengths()) {
-            // Count all values as sent. If the peer lacks some, the reported stream lengths reveal the gap, and the peer sends a query.
+            // Count all values as sent.
+            // If the peer lacks some, the reported stream lengths reveal the gap, and the peer sends a query.
             peer.sent.join(self.durable.lengths());
         }
         if std::mem::take(&mut peer.has_ack_timer) {
@@ -96,7 +102,8 @@ impl Relay {
         self.debug_assert_invariants(to, ctx);
     }
 
-    /// Returns the values that the peer lacks and that `plan` includes, up to the size limit. Marks them as sent.
+    /// Returns the values that the peer lacks and that `plan` includes, up to the size limit.
+    /// Marks them as sent.
     fn build_batches(&self, peer: &mut RelayPeer, plan: SendPlan) -> Vec<Batch> {
         let mut bytes_left = MAX_RELAYED_BYTES;
         let mut batches: Vec<Batch> = Vec::new();
@@ -124,7 +131,8 @@ impl Relay {
             // Values in an answer count as repairs, which have no hop count.
             let hops = self.hops.get(id).filter(|_| plan.answered_query.is_none()).map(|hops| hops.get());
             let batch = Batch { node: stream.node, disk: stream.disk, start, hops, messages: values };
-            // The batch shows the peer that this node has these values, so their stream length counts as reported.
+            // The batch shows the peer that this node has these values, so their stream length counts as
+            // reported.
             peer.sent.raise(id, batch.end());
             peer.reported.raise(id, batch.end());
             batches.push(batch);
@@ -132,7 +140,8 @@ impl Relay {
         batches
     }
 
-    /// Returns the stream lengths not yet reported to the peer, as (node, disk, length), and marks them as reported.
+    /// Returns the stream lengths not yet reported to the peer, as (node, disk, length), and marks them as
+    /// reported.
     fn take_unreported_lengths(&self, peer: &mut RelayPeer) -> Vec<(NodeId, u64, u64)> {
         let own_lengths = self.durable.lengths();
         let reported = std::mem::replace(&mut peer.reported, own_lengths.clone());
@@ -140,7 +149,8 @@ impl Relay {
         unreported.map(|(Stream { node, disk }, _, length)| (node, disk, length)).collect()
     }
 
-    /// Starts the timeout for the acknowledgement of the values sent to the peer, unless one is already running.
+    /// Starts the timeout for the acknowledgement of the values sent to the peer, unless one is already
+    /// running.
     pub(super) fn start_ack_timeout(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         if !self.expects_acks(node, ctx) {
             return;
@@ -161,7 +171,8 @@ impl Relay {
         }
     }
 
-    /// In debug builds, checks that values in flight to the peer have a timeout, and that this node has all values that it reported.
+    /// In debug builds, checks that values in flight to the peer have a timeout, and that this node has all
+    /// values that it reported.
     pub(super) fn debug_assert_invariants(&self, node: NodeId, ctx: &Context<'_, Relay>) {
         if cfg!(debug_assertions)
             && let Some(peer) = self.peers.get(&node)
@@ -186,9 +197,11 @@ impl Relay {
         }
     }
 
-    /// Sends values to a third node, because the hub has not acknowledged them in time and this node may hold the only copy.
+    /// Sends values to a third node, because the hub has not acknowledged them in time and this node may hold
+    /// the only copy.
     ///
-    /// The fallback is the lowest-numbered eligible node, which becomes the hub if the current hub stays down.
+    /// The fallback is the lowest-numbered eligible node, which becomes the hub if the current hub stays
+    /// down.
     pub(super) fn send_to_fallback(&mut self, ctx: &mut Context<'_, Relay>) {
         if self.peers.get(&self.hub).is_none_or(|hub| hub.awaiting_ack.is_empty()) {
             return;
@@ -215,7 +228,8 @@ impl Relay {
         self.forwarded.get(id).is_some()
     }
 
-    /// Sends each flush target the values that it lacks and any pending acknowledgement, and starts the next flush period.
+    /// Sends each flush target the values that it lacks and any pending acknowledgement, and starts the next
+    /// flush period.
     pub(super) fn flush(&mut self, ctx: &mut Context<'_, Relay>) {
         (self.needs_flush, self.flushed_at) = (false, ctx.now());
         for node in self.flush_targets(ctx) {
@@ -233,9 +247,11 @@ impl Relay {
         }
     }
 
-    /// Schedules an extra flush if values arrived just after a flush, so that they need not wait for a whole period.
+    /// Schedules an extra flush if values arrived just after a flush, so that they need not wait for a whole
+    /// period.
     ///
-    /// The extra flush waits for `margin`, to include other late values. It costs one message for each follower, so it is rate-limited.
+    /// The extra flush waits for `margin`, to include other late values.
+    /// It costs one message for each follower, so it is rate-limited.
     pub(super) fn schedule_follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
         let (now, period_nanos) = (ctx.now(), self.config.period.as_nanos());
         let is_within = |since: Time, nanos: u64| since <= now && now.since(since).as_nanos() < nanos;
@@ -247,7 +263,8 @@ impl Relay {
         }
     }
 
-    /// Sends an additional flush with the values that arrived too late for the last flush. The next regular flush keeps its time.
+    /// Sends an additional flush with the values that arrived too late for the last flush.
+    /// The next regular flush keeps its time.
     pub(super) fn send_follow_up_flush(&mut self, ctx: &mut Context<'_, Relay>) {
         for node in self.flush_targets(ctx) {
             if self.is_peer_behind(node) {
@@ -271,7 +288,8 @@ impl Relay {
         ctx.set_timer(Timer::Up, delay);
     }
 
-    /// Cancels the planned send time of the next message to the hub, if the flush just received from the hub allows an earlier time.
+    /// Cancels the planned send time of the next message to the hub, if the flush just received from the hub
+    /// allows an earlier time.
     ///
     /// A message is never moved to a later time, because frequent flushes could then postpone it forever.
     pub(super) fn reschedule_message_to_hub(&mut self, ctx: &Context<'_, Relay>) {
@@ -279,7 +297,8 @@ impl Relay {
         let has_earlier_slot = |planned: Time| match self.schedule.send_time(now, self.config.margin) {
             SendTime::Now => true,
             SendTime::InSlot(wait) => now + wait < planned,
-            // `Late` means that a message would miss the hub's next flush. That cannot happen right after a flush.
+            // `Late` means that a message would miss the hub's next flush.
+            // That cannot happen right after a flush.
             SendTime::Late(_) => false,
         };
         self.hub_send_wait = self.hub_send_wait.filter(|wait| match wait {
@@ -296,7 +315,8 @@ impl Relay {
         }
     }
 
-    /// Whether this node has values that the peer has neither reported nor been sent. Returns `false` for an unknown peer.
+    /// Whether this node has values that the peer has neither reported nor been sent.
+    /// Returns `false` for an unknown peer.
     fn is_peer_behind(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths()))
     }

@@ -9,17 +9,20 @@ use crate::base::time::{Span, Time};
 pub(super) struct RelayPeer {
     /// The nonce (random id) of the peer's disk, from its last message.
     disk: Option<u64>,
-    /// The nonces of disks that the peer seems to have lost, each with the id of this node's first query after the loss.
+    /// The nonces of disks that the peer seems to have lost, each with the id of this node's first query
+    /// after the loss.
     lost_disks: IndexMap<u64, u64>,
     /// The values that the peer has reported having.
     pub(super) known: VersionVector,
-    /// The values that should be on their way to the peer, from this node or another one. They may have been lost.
+    /// The values that should be on their way to the peer, from this node or another one.
+    /// They may have been lost.
     pub(super) sent: VersionVector,
     /// The values that this node has told the peer it has. Those messages may have been lost.
     pub(super) reported: VersionVector,
     /// The total number of values that the peer has reported.
     pub(super) value_count: u64,
-    /// The stream lengths that the peer must acknowledge before the running timeout expires. Empty if no timeout is running.
+    /// The stream lengths that the peer must acknowledge before the running timeout expires.
+    /// Empty if no timeout is running.
     pub(super) awaiting_ack: Vec<(StreamId, u64)>,
     /// The id of the query that the peer has not answered.
     pub(super) open_query: Option<u64>,
@@ -37,7 +40,8 @@ pub(super) struct RelayPeer {
 pub(super) enum PeerStatus {
     #[default]
     Trusted,
-    /// The peer has missed a timeout. Only an answer to a query clears the suspicion, because only that proves both directions of the link.
+    /// The peer has missed a timeout.
+    /// Only an answer to a query clears the suspicion, because only that proves both directions of the link.
     Suspect {
         /// The id of the first query after the timeout. Answers to earlier queries do not count.
         first_query_id: u64,
@@ -66,8 +70,8 @@ impl RelayPeer {
 
     /// Records the disk named in a message of the peer, and resets the peer's state if the disk is new.
     ///
-    /// Messages from a lost disk may arrive late, and nonces have no order. So an earlier disk counts as current again only if the
-    /// message answers a query that was sent after the change.
+    /// Messages from a lost disk may arrive late, and nonces have no order. So an earlier disk counts as
+    /// current again only if the message answers a query that was sent after the change.
     pub(super) fn record_disk(
         &mut self,
         disk: u64,
@@ -108,7 +112,8 @@ impl RelayPeer {
         own_lengths.ahead_of([&self.known, &self.sent]).next().is_some()
     }
 
-    /// Whether the peer is owed an acknowledgement: both nodes have values that this node has not yet reported to the peer.
+    /// Whether the peer is owed an acknowledgement: both nodes have values that this node has not yet
+    /// reported to the peer.
     pub(super) fn needs_acknowledgement(&self, own_lengths: &VersionVector) -> bool {
         own_lengths.both_exceed(&self.known, &self.reported)
     }
@@ -118,7 +123,8 @@ impl RelayPeer {
         length.min(self.known.len_of(id)) > self.reported.len_of(id)
     }
 
-    /// Whether the peer has values that this node lacks, or may have: its `value_count` exceeds the sum of the stream lengths it reported.
+    /// Whether the peer has values that this node lacks, or may have: its `value_count` exceeds the sum of
+    /// the stream lengths it reported.
     pub(super) fn is_ahead(&self, own_lengths: &VersionVector) -> bool {
         !own_lengths.covers(&self.known) || self.known.sum() < self.value_count
     }

@@ -11,7 +11,8 @@ use crate::node::Context;
 const PROBE_INTERVAL: Span = Span::from_secs(1);
 
 impl Relay {
-    /// Returns the lowest-numbered unsuspected node, possibly this one. A hub has a lower id than its followers, so no cycle can form.
+    /// Returns the lowest-numbered unsuspected node, possibly this one.
+    /// A hub has a lower id than its followers, so no cycle can form.
     fn preferred_hub(&self, ctx: &Context<'_, Relay>) -> NodeId {
         let mut predecessors = ctx.nodes().iter().take_while(|node| *node < ctx.me());
         predecessors.find(|node| !self.suspects(*node)).unwrap_or(ctx.me())
@@ -21,7 +22,8 @@ impl Relay {
         self.hub == ctx.me()
     }
 
-    /// Whether this node's flushes go to `node`. A root flushes to all trusted peers, any other node only to its trusted followers.
+    /// Whether this node's flushes go to `node`.
+    /// A root flushes to all trusted peers, any other node only to its trusted followers.
     pub(super) fn flushes_to(&self, node: NodeId, ctx: &Context<'_, Relay>) -> bool {
         let is_follower = || self.peers.get(&node).is_some_and(|peer| peer.is_follower);
         node != self.hub && node != ctx.me() && !self.suspects(node) && (self.is_root(ctx) || is_follower())
@@ -43,7 +45,8 @@ impl Relay {
         self.peers.get(&node).is_some_and(|peer| peer.is_suspect())
     }
 
-    /// Returns the timeout for an acknowledgement from the peer. Peers other than the hub may delay an acknowledgement by `config.ack`.
+    /// Returns the timeout for an acknowledgement from the peer.
+    /// Peers other than the hub may delay an acknowledgement by `config.ack`.
     pub(super) fn ack_timeout(&self, node: NodeId) -> Span {
         let timeout = self.config.period + self.schedule.rtt() + self.config.patience;
         if node == self.hub { timeout } else { timeout + self.config.ack }
@@ -69,7 +72,8 @@ impl Relay {
         self.redirect_pull(node, ctx);
     }
 
-    /// Trusts the peer again if `query_id` is its open query, or a query sent since the peer became suspected.
+    /// Trusts the peer again if `query_id` is its open query, or a query sent since the peer became
+    /// suspected.
     pub(super) fn clear_suspicion(&mut self, node: NodeId, query_id: u64, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let is_current = match peer.status {
@@ -90,7 +94,8 @@ impl Relay {
         }
     }
 
-    /// Queries a suspected peer if it could be this node's hub or follower. Schedules the next probe after the backoff, with 20 % jitter.
+    /// Queries a suspected peer if it could be this node's hub or follower.
+    /// Schedules the next probe after the backoff, with 20 % jitter.
     pub(super) fn probe(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         // The hub is the trusted node with the lowest id, so a suspect with a lower id would replace the hub.
         let could_be_hub = node <= self.hub;
@@ -117,7 +122,8 @@ impl Relay {
         }
     }
 
-    /// Resets the backoff and probes a suspected peer now: one of its messages has arrived, so the link may have recovered.
+    /// Resets the backoff and probes a suspected peer now: one of its messages has arrived, so the link may
+    /// have recovered.
     pub(super) fn probe_early(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         if let PeerStatus::Suspect { backoff, .. } = &mut peer.status
@@ -128,7 +134,8 @@ impl Relay {
         }
     }
 
-    /// Switches to the preferred hub if it has changed, and then queries the new hub. A node that becomes a root queries its flush targets.
+    /// Switches to the preferred hub if it has changed, and then queries the new hub.
+    /// A node that becomes a root queries its flush targets.
     pub(super) fn choose_hub(&mut self, ctx: &mut Context<'_, Relay>) {
         let hub = self.preferred_hub(ctx);
         debug_assert!(hub <= ctx.me(), "a hub never comes after its followers in the list of nodes");
@@ -140,7 +147,8 @@ impl Relay {
         for node in self.known_peers_where(|node| !self.expects_acks(node, ctx)) {
             self.cancel_ack_timeout(node, ctx);
         }
-        // Values in `disseminated` have probably reached all nodes, so they are marked as sent. The answers to the queries reveal any gaps.
+        // Values in `disseminated` have probably reached all nodes, so they are marked as sent.
+        // The answers to the queries reveal any gaps.
         let (receivers, include, flush_period) = match self.is_root(ctx) {
             true => (self.flush_targets(ctx), Include::All, Some(self.config.period)),
             false => (vec![hub], Include::Forwarded, None),

@@ -1,4 +1,5 @@
-//! Times a node's messages to its hub so that they arrive just before the hub's next flush. This module knows nothing about nodes.
+//! Times a node's messages to its hub so that they arrive just before the hub's next flush.
+//! This module knows nothing about nodes.
 
 use crate::base::time::{Span, Time};
 
@@ -19,14 +20,16 @@ pub(super) enum SendTime {
     Now,
     /// After this delay, so that the message arrives just before a flush of the hub.
     InSlot(Span),
-    /// The message would miss the hub's next flush. Reschedule when that flush arrives, but wait at most this long.
+    /// The message would miss the hub's next flush.
+    /// Reschedule when that flush arrives, but wait at most this long.
     Late(Span),
 }
 
 /// Assumed round-trip time before the first measurement.
 const INITIAL_RTT: Span = Span::from_millis(250);
 
-/// If the hub flushes more often than this, messages are not timed until the round-trip time has been measured.
+/// If the hub flushes more often than this, messages are not timed until the round-trip time has been
+/// measured.
 const SHORT_PERIOD: Span = Span::from_secs(1);
 
 /// Maximum plausible round-trip time. A longer measurement means that a clock was set back.
@@ -39,12 +42,14 @@ const FLUSH_GRACE: Span = Span::from_millis(40);
 pub(super) const MIN_PERIOD: Span = Span::from_millis(1);
 
 impl FlushSchedule {
-    /// Records the arrival of a flush. `period` is the minimum time until the next one, and `rtt` an optional round-trip sample.
+    /// Records the arrival of a flush.
+    /// `period` is the minimum time until the next one, and `rtt` an optional round-trip sample.
     pub(super) fn record_flush(&mut self, now: Time, period: Span, rtt: Option<Span>) {
         self.last_flush = Some((now, period.max(MIN_PERIOD)));
         if let Some(rtt) = rtt.filter(|rtt| *rtt <= MAX_RTT) {
-            // Raise the estimate at once, but lower it slowly: if it is too low, a message misses the flush and waits a whole period.
-            // `smoothed` is a moving average in which the new sample has a weight of one fifth.
+            // Raise the estimate at once, but lower it slowly: if it is too low, a message misses the flush
+            // and waits a whole period. `smoothed` is a moving average in which the new sample has a weight
+            // of one fifth.
             let smoothed = self.rtt.map_or(0, |estimate| estimate.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
             let deviation = self.rtt.map_or(0, |estimate| estimate.as_nanos().abs_diff(rtt.as_nanos()));
             self.rtt_variation = Span::from_nanos(deviation.max(self.rtt_variation.as_nanos() / 5 * 4));
@@ -57,14 +62,16 @@ impl FlushSchedule {
         self.rtt.unwrap_or(INITIAL_RTT)
     }
 
-    /// Returns the arrival time and the period of the last flush. `None` if there was none, or if the clock was set back since.
+    /// Returns the arrival time and the period of the last flush.
+    /// `None` if there was none, or if the clock was set back since.
     fn last_flush(&self, now: Time) -> Option<(Time, Span)> {
         self.last_flush.filter(|(flushed_at, _)| *flushed_at <= now)
     }
 
     /// Returns the timeout for the acknowledgement of a message sent to the hub now.
     ///
-    /// The hub acknowledges a message in its next flush. Until the first flush arrives, the hub's period is assumed to be `period`.
+    /// The hub acknowledges a message in its next flush.
+    /// Until the first flush arrives, the hub's period is assumed to be `period`.
     pub(super) fn ack_timeout(&self, now: Time, period: Span) -> Span {
         let rtt = self.rtt();
         let until_flush = match self.last_flush(now) {
@@ -74,12 +81,14 @@ impl FlushSchedule {
                 Span::from_nanos((period.as_nanos() - phase) % period.as_nanos())
             }
         };
-        // Add four times the RTT variation, like TCP's retransmission timeout (RFC 6298), so that jitter rarely causes a timeout.
+        // Add four times the RTT variation, like TCP's retransmission timeout (RFC 6298), so that jitter
+        // rarely causes a timeout.
         let slack = Span::from_nanos(4 * self.rtt_variation.as_nanos());
         rtt + until_flush + slack + FLUSH_GRACE
     }
 
-    /// Returns when to send a message so that it arrives `margin` before a flush. If no flush is expected, the message is sent at once.
+    /// Returns when to send a message so that it arrives `margin` before a flush.
+    /// If no flush is expected, the message is sent at once.
     pub(super) fn send_time(&self, now: Time, margin: Span) -> SendTime {
         let Some((flushed_at, period)) = self.last_flush(now) else { return SendTime::Now };
         let (elapsed, period) = (now.since(flushed_at).as_nanos(), period.as_nanos());
@@ -87,7 +96,8 @@ impl FlushSchedule {
         if elapsed >= deadline {
             return SendTime::Now;
         }
-        // With a short period, a guessed round-trip time could make the message miss the flush, so send at once.
+        // With a short period, a guessed round-trip time could make the message miss the flush, so send at
+        // once.
         if self.rtt.is_none() && period < SHORT_PERIOD.as_nanos() {
             return SendTime::Now;
         }

@@ -1,12 +1,14 @@
 //! Streams of values, and a compact id for each.
 //!
-//! A node keeps data for every pair of peer and stream. To save memory, that data refers to a stream by its [`StreamId`].
+//! A node keeps data for every pair of peer and stream.
+//! To save memory, that data refers to a stream by its [`StreamId`].
 
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::NodeId;
 
-/// The sequence of values that one node received from clients. A node that loses its disk starts a new stream.
+/// The sequence of values that one node received from clients.
+/// A node that loses its disk starts a new stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Stream {
     /// The node that received the values.
@@ -15,7 +17,8 @@ pub struct Stream {
     pub disk: u64,
 }
 
-/// Ensures capacity for `length` items. Grows by an eighth instead of doubling, because large clusters have many long lists.
+/// Ensures capacity for `length` items.
+/// Grows by an eighth instead of doubling, because large clusters have many long lists.
 pub(super) fn ensure_capacity<T>(list: &mut Vec<T>, length: usize) {
     if length > list.capacity() {
         list.reserve_exact(length + length / 8 + 3 - list.len());
@@ -41,7 +44,8 @@ impl From<usize> for StreamId {
 /// All streams that a node knows, with an index for each ([`StreamId`]). The index of a stream never changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StreamInterner {
-    /// The node of each stream, by id. Kept apart from `disks`, because a list of pairs would waste memory on padding.
+    /// The node of each stream, by id.
+    /// Kept apart from `disks`, because a list of pairs would waste memory on padding.
     nodes: Vec<NodeId>,
     disks: Vec<u64>,
     /// The indices of all streams, sorted by stream.

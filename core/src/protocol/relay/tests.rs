@@ -370,8 +370,8 @@ fn a_flush_of_the_hub_sets_the_schedule_and_the_rtt() {
     assert_eq!(wait, send_time, "only flushes of the hub change the schedule");
 }
 
-/// With a round-trip time of 430 ms, a node that wants to reach the hub just before its next flush waits for 430 ms. Flushes sometimes
-/// arrive more often than that, and must not postpone the message.
+/// With a round-trip time of 430 ms, a node that wants to reach the hub just before its next flush waits for
+/// 430 ms. Flushes sometimes arrive more often than that, and must not postpone the message.
 #[test]
 fn early_flushes_do_not_postpone_a_scheduled_message() {
     let mut leaf = node(2);

@@ -1,6 +1,7 @@
 //! How many values of each stream a node has. Streams are identified by their indices ([`StreamId`]).
 //!
-//! A node stores several vectors for each peer, and most of them are equal to its own. So vectors are copy-on-write.
+//! A node stores several vectors for each peer, and most of them are equal to its own.
+//! So vectors are copy-on-write.
 
 use std::sync::Arc;
 
@@ -8,11 +9,13 @@ use serde::{Deserialize, Serialize};
 
 use super::stream::StreamId;
 
-/// For each stream, how many of its values a node has, counted from the start. Indexed by [`StreamId`]; a missing entry means zero.
+/// For each stream, how many of its values a node has, counted from the start.
+/// Indexed by [`StreamId`]; a missing entry means zero.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct VersionVector(Arc<[u32]>);
 
-/// Sentinel for a reported length that overflows 32 bits. No disk holds that many values, so such a report is wrong.
+/// Sentinel for a reported length that overflows 32 bits.
+/// No disk holds that many values, so such a report is wrong.
 const IMPOSSIBLE_LENGTH: u32 = u32::MAX;
 
 impl VersionVector {
@@ -27,10 +30,12 @@ impl VersionVector {
         u64::from(self.len_at(id.index()))
     }
 
-    /// Returns the stream lengths for modification, padded with zeros to at least `min_entries`. Copies them if they are shared.
+    /// Returns the stream lengths for modification, padded with zeros to at least `min_entries`.
+    /// Copies them if they are shared.
     fn lengths_mut(&mut self, min_entries: usize) -> &mut [u32] {
         if min_entries > self.0.len() {
-            // Streams are added one at a time. Some spare entries avoid a copy of the list for each new stream.
+            // Streams are added one at a time.
+            // Some spare entries avoid a copy of the list for each new stream.
             let padding = (min_entries + min_entries / 8).next_multiple_of(8) - self.0.len();
             self.0 = self.0.iter().copied().chain(std::iter::repeat_n(0, padding)).collect();
         }
@@ -89,7 +94,8 @@ impl VersionVector {
         !Arc::ptr_eq(&self.0, &base.0) && common_lengths.zip(base_lengths).any(|(common, base)| common > base)
     }
 
-    /// Returns the total number of values of all streams, or `u64::MAX` if a peer reported an impossible number.
+    /// Returns the total number of values of all streams, or `u64::MAX` if a peer reported an impossible
+    /// number.
     pub(super) fn sum(&self) -> u64 {
         let add = |sum: u64, length: &u32| match *length {
             IMPOSSIBLE_LENGTH => u64::MAX,

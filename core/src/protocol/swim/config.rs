@@ -16,35 +16,40 @@ pub struct Config {
     /// Interval at which a node probes another member.
     #[serde(deserialize_with = "interval")]
     pub period: Span,
-    /// How long a node waits for an answer before it asks others to probe the member: at most half of the period, so that they have time.
+    /// How long a node waits for an answer before it asks others to probe the member: at most half of the
+    /// period, so that they have time.
     pub timeout: Span,
     /// Number of nodes that are asked to probe a member that did not answer; null or 0 for none.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<u32>")]
     pub helpers: u32,
-    /// How long a member stays suspected before it is removed: this many periods, times ln(members + 1) rounded up. Null or 0 removes it at once.
+    /// How long a member stays suspected before it is removed: this many periods, times ln(members + 1)
+    /// rounded up. Null or 0 removes it at once.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<u32>")]
     pub suspicion: u32,
     /// How often each node repeats a piece of news: this number, times ln(members + 1) rounded up.
     pub repeats: u32,
-    /// Maximum number of pieces of news in a message. With null or 0, the node that detects a change tells all members itself.
+    /// Maximum number of pieces of news in a message.
+    /// With null or 0, the node that detects a change tells all members itself.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<u32>")]
     pub news: u32,
-    /// Interval at which a node tries to reach a member that it has removed; null for never. Then two halves of a cluster never find each other
-    /// again.
+    /// Interval at which a node tries to reach a member that it has removed; null for never.
+    /// Then two halves of a cluster never find each other again.
     #[serde(deserialize_with = "interval_or_never", serialize_with = "never_as_null")]
     #[schemars(with = "Option<Span>")]
     pub reconnect: Span,
     /// Number of nodes that a new node knows: the first ones. Without this key, it knows all nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seeds: Option<u32>,
-    /// Lifeguard: a node that misses answers stretches its own period and timeout, by a factor of up to this number plus one. Null or 0 switches it off.
+    /// Lifeguard: a node that misses answers stretches its own period and timeout, by a factor of up to this
+    /// number plus one. Null or 0 switches it off.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<u32>")]
     pub slowdown: u32,
-    /// Lifeguard: a suspicion lasts six times as long, until this many other nodes confirm it. Null or 0 switches it off.
+    /// Lifeguard: a suspicion lasts six times as long, until this many other nodes confirm it.
+    /// Null or 0 switches it off.
     #[serde(deserialize_with = "null_as_zero")]
     #[schemars(with = "Option<u32>")]
     pub confirmations: u32,
@@ -70,10 +75,12 @@ impl Default for Config {
     }
 }
 
-/// With the Lifeguard extension, how many times longer a suspicion lasts while no other node has confirmed it.
+/// With the Lifeguard extension, how many times longer a suspicion lasts while no other node has confirmed
+/// it.
 const MAX_SUSPICION_FACTOR: f64 = 6.0;
 
-/// Number of members that are not expected to confirm a suspicion: the suspect, its first accuser and the node itself.
+/// Number of members that are not expected to confirm a suspicion: the suspect, its first accuser and the
+/// node itself.
 const UNABLE_TO_CONFIRM: u32 = 3;
 
 impl Config {
@@ -110,7 +117,8 @@ impl Config {
         self.timeout.min(Span::from_nanos(self.period.as_nanos() / 2))
     }
 
-    /// Returns how long a suspicion lasts in a cluster of this size, if other nodes have confirmed it `confirmations` times.
+    /// Returns how long a suspicion lasts in a cluster of this size, if other nodes have confirmed it
+    /// `confirmations` times.
     pub(super) fn suspicion_timeout(&self, member_count: u32, confirmations: u32) -> Span {
         let periods = u64::from(self.suspicion) * u64::from(gossip_rounds(member_count));
         let min_nanos = self.period.as_nanos().saturating_mul(periods);
@@ -119,7 +127,8 @@ impl Config {
         if needed_confirmations == 0 {
             return Span::from_nanos(min_nanos);
         }
-        // Lifeguard: the timeout falls logarithmically from `max_nanos` to `min_nanos` as confirmations arrive.
+        // Lifeguard: the timeout falls logarithmically from `max_nanos` to `min_nanos` as confirmations
+        // arrive.
         let max_nanos = min_nanos as f64 * MAX_SUSPICION_FACTOR;
         let progress =
             libm::log(f64::from(confirmations) + 1.0) / libm::log(f64::from(needed_confirmations) + 1.0);
@@ -132,7 +141,8 @@ impl Config {
     }
 }
 
-/// Returns ln(members + 1), rounded up: proportional to the number of gossip rounds needed to reach all members.
+/// Returns ln(members + 1), rounded up: proportional to the number of gossip rounds needed to reach all
+/// members.
 fn gossip_rounds(members: u32) -> u32 {
     // This runs for every message, and a few multiplications are faster than a logarithm.
     let (mut rounds, mut power_of_e) = (1, E);

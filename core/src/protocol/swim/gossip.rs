@@ -1,4 +1,5 @@
-//! Membership updates to piggyback on other messages. The updates that were sent least often go first. Each update has a retransmit limit.
+//! Membership updates to piggyback on other messages. The updates that were sent least often go first.
+//! Each update has a retransmit limit.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,7 +9,8 @@ use crate::base::id::NodeId;
 /// The updates that have not reached the retransmit limit. There is at most one for each member.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PiggybackQueue {
-    /// Sorted by `times_sent`, and then by the order of insertion. May still contain updates that a newer one has replaced.
+    /// Sorted by `times_sent`, and then by the order of insertion.
+    /// May still contain updates that a newer one has replaced.
     queue: VecDeque<QueuedUpdate>,
     /// The sequence number of the current update about each member.
     seq_by_member: BTreeMap<NodeId, u64>,
@@ -36,7 +38,8 @@ impl PiggybackQueue {
         }
     }
 
-    /// Returns up to `max_count` updates for one message, least often sent first. Drops each update once it was sent `repeats` times.
+    /// Returns up to `max_count` updates for one message, least often sent first.
+    /// Drops each update once it was sent `repeats` times.
     pub(super) fn take(&mut self, max_count: usize, repeats: u32) -> Vec<News> {
         self.batch.clear();
         while self.batch.len() < max_count
@@ -57,7 +60,8 @@ impl PiggybackQueue {
     }
 }
 
-/// Inserts an update so that the queue stays sorted by `times_sent`. Among equal counts, the new update comes last.
+/// Inserts an update so that the queue stays sorted by `times_sent`.
+/// Among equal counts, the new update comes last.
 fn enqueue(queue: &mut VecDeque<QueuedUpdate>, new_entry: QueuedUpdate) {
     queue.insert(queue.partition_point(|queued| queued.times_sent <= new_entry.times_sent), new_entry);
 }

@@ -37,7 +37,8 @@ pub enum Message {
         /// Piggybacked membership updates.
         news: Vec<News>,
     },
-    /// A reply to `PingFor`: the sender has probed the member, but has no answer yet. Part of the Lifeguard extensions.
+    /// A reply to `PingFor`: the sender has probed the member, but has no answer yet.
+    /// Part of the Lifeguard extensions.
     Nack {
         /// Sequence number of the probe.
         number: u64,

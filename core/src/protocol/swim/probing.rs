@@ -18,7 +18,8 @@ pub(super) struct Probe {
     pub(super) missing_nacks: u32,
 }
 
-/// A pseudorandom permutation of the nodes for round-robin probing. It needs no list: `index` advances by `step` modulo the node count.
+/// A pseudorandom permutation of the nodes for round-robin probing.
+/// It needs no list: `index` advances by `step` modulo the node count.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ProbeRound {
     index: u32,
@@ -46,11 +47,13 @@ const fn greatest_common_divisor(a: u32, b: u32) -> u32 {
 }
 
 impl Swim {
-    /// Starts a protocol period: evaluates the previous probe, probes the next member, and pings a seed node that is still unknown.
+    /// Starts a protocol period: evaluates the previous probe, probes the next member, and pings a seed node
+    /// that is still unknown.
     pub(super) fn begin_period(&mut self, ctx: &mut Context<'_, Self>) {
         self.end_probe(ctx);
         let config = ctx.config();
-        // Lifeguard: a node that seems to be slow itself stretches its period and timeout, so that it does not blame healthy members.
+        // Lifeguard: a node that seems to be slow itself stretches its period and timeout, so that it does
+        // not blame healthy members.
         let scale =
             |span: Span| Span::from_nanos(span.as_nanos().saturating_mul(u64::from(self.slowness) + 1));
         let (period, timeout) = (scale(config.period), scale(config.ping_timeout()));
@@ -62,7 +65,8 @@ impl Swim {
             self.ping(member, seq, ctx);
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
-        // A new node pings the seed nodes until it knows them all. Otherwise the cluster could split into groups that never meet.
+        // A new node pings the seed nodes until it knows them all.
+        // Otherwise the cluster could split into groups that never meet.
         let seeds = ctx.nodes().iter().take(config.seeds.unwrap_or(0) as usize);
         let unknown_seeds: Vec<NodeId> =
             seeds.filter(|node| *node != ctx.me() && self.table.get(*node).is_none()).collect();
@@ -71,7 +75,8 @@ impl Swim {
         }
     }
 
-    /// Ends the probe of the last period: updates this node's `slowness`, and suspects the member if it has not answered.
+    /// Ends the probe of the last period: updates this node's `slowness`, and suspects the member if it has
+    /// not answered.
     fn end_probe(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { member, is_answered, missing_nacks, .. }) = self.probe.take() else { return };
         self.probes_sent += 1;
@@ -109,7 +114,8 @@ impl Swim {
         }
     }
 
-    /// Advances the round-robin order to the next member other than this node. Returns `None` if there is no other member.
+    /// Advances the round-robin order to the next member other than this node.
+    /// Returns `None` if there is no other member.
     fn next_member(&mut self, ctx: &mut Context<'_, Self>) -> Option<NodeId> {
         let node_count = self.table.node_count;
         // The rest of this round and one full round are enough to find a member, if there is any.
@@ -187,7 +193,8 @@ impl ForwardedProbes {
         self.0.remove(self.find(seq)?)
     }
 
-    /// Returns the index of probe `seq`. Searches backwards, since most answers are to the newest probe, and stops at any older probe.
+    /// Returns the index of probe `seq`.
+    /// Searches backwards, since most answers are to the newest probe, and stops at any older probe.
     fn find(&self, seq: u64) -> Option<usize> {
         self.0.iter().rposition(|probe| probe.seq <= seq).filter(|index| self.0[*index].seq == seq)
     }

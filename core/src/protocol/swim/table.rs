@@ -55,17 +55,20 @@ const MAX_INDEXED_NODES: u32 = 512;
 /// The state of all members that a node knows.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MemberTable {
-    /// Whether a node without an entry counts as alive in its first incarnation. If false, it counts as unknown.
+    /// Whether a node without an entry counts as alive in its first incarnation.
+    /// If false, it counts as unknown.
     pub(super) assumes_alive: bool,
     /// Number of nodes in the cluster, known or not.
     pub(super) node_count: u32,
     /// Sorted by node.
     entries: Vec<(NodeId, MemberEntry)>,
-    /// A copy of `entries`, indexed by node id, so that lookups need no binary search with its cache misses. Empty in large clusters.
+    /// A copy of `entries`, indexed by node id, so that lookups need no binary search with its cache misses.
+    /// Empty in large clusters.
     by_id: Vec<Option<MemberEntry>>,
     /// Number of members that are alive or suspected, without this node.
     peer_count: u32,
-    /// Members with the status [`Status::Dead`], in ascending order. Cached, because the list is read much more often than it changes.
+    /// Members with the status [`Status::Dead`], in ascending order.
+    /// Cached, because the list is read much more often than it changes.
     dead: Vec<NodeId>,
 }
 
@@ -86,7 +89,8 @@ impl MemberTable {
 
     /// Returns the index of a node's entry, or else its insertion point, like `binary_search`.
     fn find(&self, node: NodeId) -> Result<usize, usize> {
-        // Entries are sorted by id and only `gaps` ids are missing, so the index is from `id - gaps` to `id`. Search only there.
+        // Entries are sorted by id and only `gaps` ids are missing, so the index is from `id - gaps` to `id`.
+        // Search only there.
         let gaps = self.entries.last().map_or(0, |(last, _)| last.index() + 1 - self.entries.len());
         let end = self.entries.len().min(node.index() + 1);
         let start = node.index().saturating_sub(gaps).min(end);

@@ -22,7 +22,8 @@ fn job(node: u32, number: u64, txn: &str) -> Job<Lists> {
 struct FakeKv(Services);
 
 impl FakeKv {
-    /// Answers requests of the node until it sends no more. Returns all requests and the node's other effects as text.
+    /// Answers requests of the node until it sends no more.
+    /// Returns all requests and the node's other effects as text.
     fn serve(&mut self, node: &mut Node, effects: Vec<EffectOf<Logger<Lists>>>) -> Vec<String> {
         let (mut trace, mut effects) = (Vec::new(), std::collections::VecDeque::from(effects));
         while let Some(effect) = effects.pop_front() {
@@ -96,7 +97,8 @@ fn the_node_that_creates_an_entry_becomes_the_leader() {
     let (mut kv, mut n0, mut n1) = (FakeKv::default(), node(0), node(1));
     let trace = kv.run_txn(&mut n0, r#"[["append", 1, 1], ["r", 1, null]]"#);
     assert_eq!(trace, ["create 0", r#"answer [["append",1,1],["r",1,[1]]]"#]);
-    // The second node fails to create entry 0, reads which node created it, and sends its transactions to that node.
+    // The second node fails to create entry 0, reads which node created it, and sends its transactions to
+    // that node.
     let trace = kv.run_txn(&mut n1, r#"[["append", 1, 2]]"#);
     assert_eq!(trace, ["create 0", "read 0", "read 1", "hand 1 to n0"]);
     assert_eq!(kv.run_txn(&mut n1, r#"[["r", 1, null]]"#), ["hand 1 to n0"]);

@@ -51,7 +51,8 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Sets how long a [sync](crate::node::Context::sync) takes: a duration, or a distribution. The default is 1 ms.
+    /// Sets how long a [sync](crate::node::Context::sync) takes: a duration, or a distribution.
+    /// The default is 1 ms.
     pub fn sync_time(mut self, time: impl Into<Latency>) -> Self {
         self.scenario.disk.sync = time.into();
         self
@@ -69,7 +70,8 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Sets an extra latency that is drawn once for each pair of nodes, and added to that of every message between them.
+    /// Sets an extra latency that is drawn once for each pair of nodes, and added to that of every message
+    /// between them.
     pub fn pair_latency(mut self, latency: impl Into<Latency>) -> Self {
         self.scenario.network.pair_latency = latency.into();
         self
@@ -93,7 +95,8 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Sets the simulated bytes that each value adds to a message: a size, or a distribution. Only for broadcast and g-set.
+    /// Sets the simulated bytes that each value adds to a message: a size, or a distribution.
+    /// Only for broadcast and g-set.
     pub fn size(self, size: impl Into<Distribution<ByteSize>>) -> Self {
         self.with_workload_setting("size", serde_json::json!(size.into()))
     }
@@ -195,7 +198,8 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Sets the protocol's name in scenario files. By default it is derived from the node's type: `MyNode` becomes `my-node`.
+    /// Sets the protocol's name in scenario files.
+    /// By default it is derived from the node's type: `MyNode` becomes `my-node`.
     pub fn protocol_name(mut self, name: &str) -> Self {
         self.scenario.protocol.name = name.to_owned();
         self

@@ -81,7 +81,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.begin(FaultKind::Cut { from: set(from), to: set(to) });
     }
 
-    /// Cuts all links of a node, until [`reconnect`](Cluster::reconnect) or [`heal`](Cluster::heal). Clients still reach it.
+    /// Cuts all links of a node, until [`reconnect`](Cluster::reconnect) or [`heal`](Cluster::heal).
+    /// Clients still reach it.
     #[track_caller]
     pub fn isolate(&mut self, node: u32) {
         self.begin(isolation(node));
@@ -94,7 +95,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.end_faults(|fault| *fault == isolation(node));
     }
 
-    /// Holds back the messages from one node to another, until [`release`](Cluster::release) or [`heal`](Cluster::heal).
+    /// Holds back the messages from one node to another, until [`release`](Cluster::release) or
+    /// [`heal`](Cluster::heal).
     #[track_caller]
     pub fn hold(&mut self, from: u32, to: u32) {
         self.begin(FaultKind::Hold { from: single_node(from), to: single_node(to) });

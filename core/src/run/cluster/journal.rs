@@ -78,7 +78,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             sim = sim.with_observer(observer);
         }
         let mut commands = self.journal.commands.iter().peekable();
-        // A replay that diverges may panic. Ignore the panic, because the digest already shows the divergence.
+        // A replay that diverges may panic.
+        // Ignore the panic, because the digest already shows the divergence.
         let _quiet = QuietThread::begin();
         _ = catch_node_panic(|| {
             sim.start_nodes();

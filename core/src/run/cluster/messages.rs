@@ -25,7 +25,8 @@ pub struct InFlight<'a, M> {
 }
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
-    /// Returns the messages between nodes that are in flight and not [held](Cluster::hold). The message that arrives first comes first.
+    /// Returns the messages between nodes that are in flight and not [held](Cluster::hold).
+    /// The message that arrives first comes first.
     pub fn in_flight(&self) -> Vec<InFlight<'_, N::Message>> {
         let mut messages = Vec::new();
         for (due, Envelope { src, dst, sent }, message) in self.sim.in_flight() {
@@ -34,7 +35,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         messages
     }
 
-    /// Returns the pending timers of a node, each with the time at which it fires. The timer that fires first comes first.
+    /// Returns the pending timers of a node, each with the time at which it fires.
+    /// The timer that fires first comes first.
     ///
     /// # Panics
     /// If there is no such node.
@@ -44,8 +46,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.sim.timers(NodeId(node))
     }
 
-    /// Runs the cluster until the next message from one node to another arrives. All earlier events are processed too, so messages overtake each
-    /// other only if the latency is random.
+    /// Runs the cluster until the next message from one node to another arrives.
+    /// All earlier events are processed too, so messages overtake each other only if the latency is random.
     ///
     /// # Panics
     /// If no such message is in flight.
@@ -55,7 +57,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.run_through(due);
     }
 
-    /// Runs the cluster until the next message from `from` to `to` is due, and drops the message by cutting the link for that instant.
+    /// Runs the cluster until the next message from `from` to `to` is due, and drops the message by cutting
+    /// the link for that instant.
     ///
     /// # Panics
     /// If no such message is in flight.

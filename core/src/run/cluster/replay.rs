@@ -21,7 +21,8 @@ const PRINTED_NOTES: usize = 20;
 const MAX_SHRINK_CANDIDATES: u64 = 2_000;
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
-    /// Returns a scenario that repeats the run so far, event by event, then lets the cluster settle and ends with the final reads.
+    /// Returns a scenario that repeats the run so far, event by event, then lets the cluster settle and ends
+    /// with the final reads.
     pub fn scenario(&self) -> Scenario {
         const NANOS_PER_MILLI: u64 = 1_000_000;
         let next_millisecond =

@@ -8,10 +8,11 @@ use crate::scenario::regions::Regions;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::{Latency, LinkOverride, NetworkConfig};
 
-/// Returns the scenario with all its operations and faults listed instead of drawn, and with a deterministic network.
+/// Returns the scenario with all its operations and faults listed instead of drawn, and with a deterministic
+/// network.
 ///
-/// The network loses and duplicates no messages, and each link has a constant latency. There are no deviations yet. Nodes still draw
-/// random numbers from the seed.
+/// The network loses and duplicates no messages, and each link has a constant latency.
+/// There are no deviations yet. Nodes still draw random numbers from the seed.
 pub fn base(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let network = deterministic_network(&scenario.network);
     let regions = scenario.regions.as_ref().map(Regions::to_deterministic);
@@ -33,13 +34,15 @@ fn deterministic_network(network: &NetworkConfig) -> NetworkConfig {
     }
 }
 
-/// Makes the latency of a link override constant, and removes loss and duplication. Returns `None` if the override sets no latency.
+/// Makes the latency of a link override constant, and removes loss and duplication.
+/// Returns `None` if the override sets no latency.
 fn deterministic_link(change: &LinkOverride) -> Option<LinkOverride> {
     let latency = change.latency.map(constant_latency)?;
     Some(LinkOverride { latency: Some(latency), loss: None, duplicate: None, ..change.clone() })
 }
 
-/// Makes a link fault deterministic, or returns `None` if it only loses or duplicates messages. Other faults are unchanged.
+/// Makes a link fault deterministic, or returns `None` if it only loses or duplicates messages.
+/// Other faults are unchanged.
 fn deterministic_fault(fault: Fault) -> Option<Fault> {
     match &fault.fault {
         FaultKind::Link(change) => {

@@ -25,7 +25,8 @@ pub(super) fn possible_deviations(
         match target {
             InjectionTarget::Message { from, to } if is_in_bounds(from) => {
                 let late = |until| Late { from, to, at, nth, until };
-                // A late delivery has two possible times: just after the messages that are in flight with it, and the end of the storm.
+                // A late delivery has two possible times: just after the messages that are in flight with it,
+                // and the end of the storm.
                 let arrival_times =
                     || delayed_arrival.into_iter().chain([storm_end]).filter(|until| *until > point.due);
                 for kind in &bounds.kinds {
@@ -50,7 +51,8 @@ pub(super) fn possible_deviations(
                         Kind::Wipe | Kind::Pause if is_write => {}
                         Kind::Crash => SIDES.iter().for_each(|side| add(Deviation::Crash(outage(*side)))),
                         Kind::Wipe => SIDES.iter().for_each(|side| add(Deviation::Wipe(outage(*side)))),
-                        // There is no pause after an input, because it would equal a pause before the next input.
+                        // There is no pause after an input, because it would equal a pause before the next
+                        // input.
                         Kind::Pause => add(Deviation::Pause(outage(Side::Before))),
                         Kind::Lose | Kind::Delay | Kind::Duplicate => {}
                     }
@@ -62,10 +64,11 @@ pub(super) fn possible_deviations(
     candidates
 }
 
-/// Returns for each injection point the time to which its message can be delayed: just after the last message of its group arrives.
+/// Returns for each injection point the time to which its message can be delayed: just after the last message
+/// of its group arrives.
 ///
-/// A group is a maximal sequence of messages whose times in flight overlap. A point gets `None` if it is not a message, or if its message
-/// already arrives last in its group.
+/// A group is a maximal sequence of messages whose times in flight overlap.
+/// A point gets `None` if it is not a message, or if its message already arrives last in its group.
 fn delayed_arrival_times(points: &[InjectionPoint]) -> Vec<Option<Time>> {
     let is_message = |index: &usize| matches!(points[*index].decided.what, InjectionTarget::Message { .. });
     let messages: Vec<usize> = (0..points.len()).filter(is_message).collect();

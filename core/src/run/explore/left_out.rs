@@ -8,15 +8,16 @@ use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::node::torn_writes::MAX_CRASH_STATES;
 
-/// Identifies the passing runs that mark a write with more crash states than are tried. It is stored with the results, so it must not change.
-/// Explorations store it, so it is an identifier and is never reworded.
+/// Identifies the passing runs that mark a write with more crash states than are tried. It is stored with the
+/// results, so it must not change. Explorations store it, so it is an identifier and is never reworded.
 pub(super) const TOO_MANY_STATES: &str = "unknown: not all states of the disk were tried";
 
 /// Something that can happen to a cluster, and that an exploration did not try.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LeftOut {
-    /// Some of the runs with this number of deviations, and all with more, because the exploration was stopped.
+    /// Some of the runs with this number of deviations, and all with more, because the exploration was
+    /// stopped.
     UnfinishedRuns(u32),
     /// Runs with more than this number of deviations.
     MoreDeviations(u32),
@@ -38,7 +39,8 @@ pub enum LeftOut {
     OtherOutages(Span),
     /// Arrival times other than the two that a delayed or duplicated message can have.
     OtherArrivals,
-    /// Faults that are no deviations: skewed clocks, slow disks, and faults of messages to or from clients and services.
+    /// Faults that are no deviations: skewed clocks, slow disks, and faults of messages to or from clients
+    /// and services.
     OtherFaults,
     /// Other requests, other latencies, and other random numbers of the nodes.
     OtherSeeds,
@@ -104,7 +106,8 @@ impl fmt::Display for LeftOut {
 }
 
 impl ExploreResults {
-    /// Returns what the exploration with these `bounds` did not try. A protocol that survived may still break there.
+    /// Returns what the exploration with these `bounds` did not try.
+    /// A protocol that survived may still break there.
     pub fn left_out(&self, bounds: &Bounds) -> Vec<LeftOut> {
         let mut left_out = Vec::new();
         let last_level = self.0.last_key_value();

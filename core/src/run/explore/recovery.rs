@@ -1,13 +1,15 @@
 //! Finds out whether an exploration can crash a node that recovers from an earlier crash.
 //!
-//! It cannot if outages last until the faults end, or if a program starts only with its next request and none comes.
+//! It cannot if outages last until the faults end, or if a program starts only with its next request and none
+//! comes.
 
 use super::{Bounds, Explorer, Kind};
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::sim::deviations::Deviation;
 
-/// Returns whether any crash within the bounds can be followed by another one of the same node. It makes up to one run for each crash.
+/// Returns whether any crash within the bounds can be followed by another one of the same node.
+/// It makes up to one run for each crash.
 pub fn can_crash_in_recovery(protocol: &dyn Protocol, scenario: &Scenario, bounds: &Bounds) -> bool {
     let explorer = Explorer::new(protocol, scenario, Bounds { kinds: vec![Kind::Crash], ..bounds.clone() });
     let mut reruns = protocol.trials(scenario);

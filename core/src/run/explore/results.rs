@@ -17,8 +17,8 @@ pub enum Class {
     Broken,
     /// Every disk that held a value was wiped. No protocol can keep a value then.
     NoDiskLeft,
-    /// The verdict is unknown, for example because no request was acknowledged, or because a crash can leave more states on a disk
-    /// than are tried.
+    /// The verdict is unknown, for example because no request was acknowledged, or because a crash can leave
+    /// more states on a disk than are tried.
     Unknown,
 }
 
@@ -39,7 +39,8 @@ pub struct Failure {
 pub struct FailureKind {
     /// Whether the protocol is to blame.
     pub class: Class,
-    /// The text that all runs with this kind of failure share, as returned by [`Summary::fingerprint`](crate::run::Summary::fingerprint).
+    /// The text that all runs with this kind of failure share, as returned by
+    /// [`Summary::fingerprint`](crate::run::Summary::fingerprint).
     pub fingerprint: String,
     /// Number of runs with this failure.
     pub count: u64,
@@ -172,8 +173,8 @@ impl ExploreResults {
 
     crate::former_name!(closed => survived_depth(self: &Self) -> Option<u32>);
 
-    /// Removes the results for more deviations than were needed to [finish](ExploreResults::is_finished) the exploration.
-    /// A shard may go that far, because it does not see the failures of other shards.
+    /// Removes the results for more deviations than were needed to [finish](ExploreResults::is_finished) the
+    /// exploration. A shard may go that far, because it does not see the failures of other shards.
     #[must_use]
     pub fn without_excess_levels(self) -> ExploreResults {
         let mut results = ExploreResults::default();
@@ -188,7 +189,8 @@ impl ExploreResults {
 
     crate::former_name!(as_if_whole => without_excess_levels(self: Self) -> ExploreResults);
 
-    /// Returns whether some run broke the protocol, so that the minimum number of deviations that break it is known.
+    /// Returns whether some run broke the protocol, so that the minimum number of deviations that break it is
+    /// known.
     pub fn has_answer(&self) -> bool {
         self.minimal_failure(Class::Broken).is_some()
     }
@@ -202,7 +204,8 @@ impl ExploreResults {
 
     crate::former_name!(fewest => minimal_failure(self: &Self, class: Class) -> Option<(u32, &FailureKind)>);
 
-    /// Returns whether the exploration is finished: some run broke the protocol, or no run can have more deviations.
+    /// Returns whether the exploration is finished: some run broke the protocol, or no run can have more
+    /// deviations.
     pub fn is_finished(&self) -> bool {
         self.has_answer()
             || self.0.values().next_back().is_some_and(|level| level.runs == 0 && level.is_complete())
@@ -231,7 +234,8 @@ impl ExploreResults {
 
     crate::former_name!(is_whole => is_complete(self: &Self) -> bool);
 
-    /// Returns whether all runs were made, none broke the protocol, and the result is not [vacuous](ExploreResults::vacuous_reason).
+    /// Returns whether all runs were made, none broke the protocol, and the result is not
+    /// [vacuous](ExploreResults::vacuous_reason).
     pub fn survived(&self) -> bool {
         !self.has_answer() && self.is_complete() && self.vacuous_reason().is_none()
     }
@@ -239,7 +243,8 @@ impl ExploreResults {
     /// Asserts in a test that the protocol [survived](ExploreResults::survived).
     ///
     /// # Panics
-    /// Panics if the protocol did not survive. The message lists the failing runs, with a test that repeats the first.
+    /// Panics if the protocol did not survive.
+    /// The message lists the failing runs, with a test that repeats the first.
     #[track_caller]
     pub fn assert_survived(&self) {
         let vacuous = self.vacuous_reason().map_or(String::new(), |reason| format!("{reason}\n"));
@@ -269,7 +274,8 @@ impl fmt::Display for OfShard<'_> {
 }
 
 impl ExploreResults {
-    /// Writes one line for each number of deviations, then the smallest failures. `pass_label` begins the lines without a broken run.
+    /// Writes one line for each number of deviations, then the smallest failures.
+    /// `pass_label` begins the lines without a broken run.
     fn write(&self, f: &mut fmt::Formatter<'_>, pass_label: &str, no_runs_text: &str) -> fmt::Result {
         for (deviations, level) in &self.0 {
             let label = match (level.failing(Class::Broken), level.cut_off) {

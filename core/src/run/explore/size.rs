@@ -1,8 +1,10 @@
-//! Predicts how many runs an exploration needs for n deviations. Small numbers are counted, large ones are estimated.
+//! Predicts how many runs an exploration needs for n deviations.
+//! Small numbers are counted, large ones are estimated.
 //!
-//! Sets of deviations form a tree. The product of the branching factors along a random path is an unbiased estimate of the number of sets at that
-//! depth (Knuth, "Estimating the efficiency of backtrack programs", 1975). The number of sets at the previous depth is known, so the paths are
-//! used only to estimate the growth from there, which is more precise.
+//! Sets of deviations form a tree. The product of the branching factors along a random path is an unbiased
+//! estimate of the number of sets at that depth (Knuth, "Estimating the efficiency of backtrack programs",
+//! 1975). The number of sets at the previous depth is known, so the paths are used only to estimate the
+//! growth from there, which is more precise.
 
 use std::fmt;
 
@@ -43,7 +45,8 @@ impl fmt::Display for Size {
 }
 
 impl Explorer<'_> {
-    /// Returns the number of runs with this number of deviations. `parent_runs` is the number of runs with one deviation less.
+    /// Returns the number of runs with this number of deviations.
+    /// `parent_runs` is the number of runs with one deviation less.
     ///
     /// Returns `None` if `keep_going` returns `false` before there is a result.
     ///
@@ -93,7 +96,8 @@ impl Explorer<'_> {
         Some(count)
     }
 
-    /// Estimates the numbers of sets with `depth` and with `depth + 1` deviations from one random path (Knuth's estimator).
+    /// Estimates the numbers of sets with `depth` and with `depth + 1` deviations from one random path
+    /// (Knuth's estimator).
     fn sample_path(&self, reruns: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
         // Maps a random 64-bit word to `0..branches` by multiplying and shifting.
         let pick_index =

@@ -1,4 +1,5 @@
-//! Keeps the events of the check from the observers of the run, until it is known whether the check has failed.
+//! Keeps the events of the check from the observers of the run, until it is known whether the check has
+//! failed.
 
 use serde::Deserialize;
 

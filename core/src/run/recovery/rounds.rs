@@ -1,7 +1,8 @@
 //! Repeats the requests of the check in rounds, until the cluster has served them or its time is over.
 //!
-//! One node that serves is enough, since followers may refuse or ignore requests. But if two nodes answer a request, followers evidently
-//! do answer. Then a node that served before, and now gives no answer at all, is dead.
+//! One node that serves is enough, since followers may refuse or ignore requests. But if two nodes answer a
+//! request, followers evidently do answer. Then a node that served before, and now gives no answer at all, is
+//! dead.
 
 use super::PastFaults;
 use super::erased::{Attempt, CheckedCluster, PlannedRequest};
@@ -88,7 +89,8 @@ impl<'a> Rounds<'a> {
         }
     }
 
-    /// Sends each request to every node, and repeats it until a node has served it and, unless they are ignored, no write is lost.
+    /// Sends each request to every node, and repeats it until a node has served it and, unless they are
+    /// ignored, no write is lost.
     pub(super) fn read(
         &mut self,
         requests: &[PlannedRequest],
@@ -128,7 +130,8 @@ impl<'a> Rounds<'a> {
         }
     }
 
-    /// Sends a write to the node that served last, and then to one node after the other, until one acknowledges it.
+    /// Sends a write to the node that served last, and then to one node after the other, until one
+    /// acknowledges it.
     pub(super) fn write(&mut self) -> Result<(), CheckError> {
         self.begin_step();
         let others = self.nodes.iter().copied().filter(|node| Some(*node) != self.last_server);
@@ -233,7 +236,8 @@ impl<'a> Rounds<'a> {
     }
 }
 
-/// Returns whether a node has served or refused a request. An error that leaves the outcome unknown may come from a client alone.
+/// Returns whether a node has served or refused a request.
+/// An error that leaves the outcome unknown may come from a client alone.
 fn has_answer(entry: &Attempt) -> bool {
     match &entry.outcome {
         Outcome::Ok(()) => true,

@@ -20,7 +20,8 @@ const READINESS_INTERVAL: Span = Span::from_millis(100);
 /// A check of a cluster of these nodes.
 type Check<'c, N> = &'c dyn Fn(&mut dyn EndedCluster<RequestOf<N>, ResponseOf<N>>) -> Recovery;
 
-/// Runs a check on a simulation that has ended. `abort` may stop it after any event. The invariants of the nodes are not checked.
+/// Runs a check on a simulation that has ended. `abort` may stop it after any event.
+/// The invariants of the nodes are not checked.
 pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: &mut Sim<'a, N, W>,
     abort: Option<Guard<'_, 'a, N, W>>,
@@ -48,7 +49,8 @@ struct EndedSim<'s, 'g, 'a, N: Node, W> {
 }
 
 impl<'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'_, '_, 'a, N, W> {
-    /// Runs until `end`, and until all operations have ended. Returns `None` if the simulation stops before that.
+    /// Runs until `end`, and until all operations have ended.
+    /// Returns `None` if the simulation stops before that.
     fn advance_to(&mut self, end: Time) -> Option<()> {
         let EndedSim { sim, abort, problem } = self;
         sim.postpone_end(end);

@@ -1,16 +1,16 @@
 //! Keeps the faults of a system's candidates at the steps that they hit in the failing run.
 //!
-//! Without the requests before it, a request takes another path: a proxy picks another server, and a pool must
-//! connect first. A fault that kept its time would miss its step. So a candidate has anchors, and its run gives it
-//! new times.
+//! Without the requests before it, a request takes another path: a proxy picks another server, and a pool
+//! must connect first. A fault that kept its time would miss its step. So a candidate has anchors, and its
+//! run gives it new times.
 
 use super::clues::Clues;
 use crate::base::json_type::read_type_of_json;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::script::AnchoredFault;
 
-/// Gives a candidate the anchors of those faults of `smallest` that it has kept together with their requests. One
-/// that has its anchors already stays as it is.
+/// Gives a candidate the anchors of those faults of `smallest` that it has kept together with their requests.
+/// One that has its anchors already stays as it is.
 pub(super) fn with_anchors(mut candidate: Scenario, smallest: &Scenario, clues: &Clues) -> Scenario {
     let anchors = clues.anchors.iter().filter_map(|anchor| renumber(anchor, &candidate, smallest, clues));
     let anchors = Vec::from_iter(anchors);

@@ -12,12 +12,14 @@ use crate::sim::script::AnchoredFault;
 use crate::workload::Verdict;
 use crate::workload::problem_kind::ProblemKind;
 
-/// The parts of a scenario that its failure probably needs. They only guide the search: every candidate is run. The default is no evidence.
+/// The parts of a scenario that its failure probably needs.
+/// They only guide the search: every candidate is run. The default is no evidence.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clues {
     /// Indices of the cited operations in the scenario, ascending.
     pub(super) operations: Vec<usize>,
-    /// Indices of all operations that use a key of the evidence, ascending. Empty until [`Clues::with_keys`] has been called.
+    /// Indices of all operations that use a key of the evidence, ascending.
+    /// Empty until [`Clues::with_keys`] has been called.
     pub(super) operations_of_keys: Vec<usize>,
     keys: Vec<Value>,
     /// The nodes of the cited operations, or else those that the evidence names.
@@ -37,7 +39,8 @@ pub(super) struct Clues {
 }
 
 impl Clues {
-    /// Reads the evidence of a run. `position` returns where the scenario lists the operation with an index of that run, if it does.
+    /// Reads the evidence of a run.
+    /// `position` returns where the scenario lists the operation with an index of that run, if it does.
     pub(super) fn from_run(summary: &Summary, position: impl Fn(usize) -> Option<usize>) -> Clues {
         let aimed_hits = summary.aimed_hits.clone();
         let to_listed = |anchor: &AnchoredFault| AnchoredFault {
@@ -97,7 +100,8 @@ impl Clues {
         self
     }
 
-    /// Predicts the clues of `smaller`, a candidate that was made of `scenario`: the same operations will be cited.
+    /// Predicts the clues of `smaller`, a candidate that was made of `scenario`: the same operations will be
+    /// cited.
     pub(super) fn predict(&self, scenario: &Scenario, smaller: &Scenario) -> Clues {
         let [before, after] = [scenario, smaller].map(|it| it.operations.as_deref().unwrap_or_default());
         if before.len() == after.len() {

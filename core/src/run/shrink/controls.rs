@@ -1,6 +1,8 @@
-//! The controls of a search: further runs that tell whether a candidate has kept the original failure, and whether a correct node could pass it.
+//! The controls of a search: further runs that tell whether a candidate has kept the original failure, and
+//! whether a correct node could pass it.
 //!
-//! A control counts only if the original scenario meets it, too. That is found out when a candidate first misses it, because it takes a long run.
+//! A control counts only if the original scenario meets it, too.
+//! That is found out when a candidate first misses it, because it takes a long run.
 
 use std::sync::{Mutex, OnceLock};
 
@@ -25,7 +27,8 @@ pub(super) enum Control {
     Solvable,
     /// Wipes destroy all copies of the lost values if, and only if, they do in the original.
     SameDiskLoss,
-    /// The requests that have succeeded are [enough for the check](super::load): alone and without faults, they do not fail.
+    /// The requests that have succeeded are [enough for the check](super::load): alone and without faults,
+    /// they do not fail.
     EnoughLoad,
 }
 
@@ -96,8 +99,8 @@ impl<'a> Controls<'a> {
         candidate.record.list_successes().len() >= self.original.record.list_successes().len()
     }
 
-    /// Returns whether the original fails without any request, and has its symptom then or with only one. The first request may create
-    /// what a check reads.
+    /// Returns whether the original fails without any request, and has its symptom then or with only one.
+    /// The first request may create what a check reads.
     fn fails_with_least_load(&self) -> bool {
         *self.fails_with_least_load.get_or_init(|| {
             let original = self.original.scenario;

@@ -1,4 +1,5 @@
-//! The first candidates of a search. Each removes most of a scenario at once, so it is cheap to run and gains much if it fails.
+//! The first candidates of a search.
+//! Each removes most of a scenario at once, so it is cheap to run and gains much if it fails.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,8 @@ use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{AimedFault, Fault, FaultKind};
 
-/// Time that the faults go on after the last cited request, if only the final requests show the violation. Messages need it to meet them.
+/// Time that the faults go on after the last cited request, if only the final requests show the violation.
+/// Messages need it to meet them.
 const TIME_AFTER_CITED_REQUEST: Span = Span::from_secs(1);
 
 /// Minimum number of requests and faults for which guesses without evidence are worth their runs.
@@ -19,7 +21,8 @@ const MIN_STEPS_TO_GUESS: usize = 12;
 /// A way to remove most of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cut {
-    /// Lets each aimed fault begin just before what it hit, so that the syncs of earlier requests no longer count.
+    /// Lets each aimed fault begin just before what it hit, so that the syncs of earlier requests no longer
+    /// count.
     Aims,
     /// Keeps only an [episode](to_episode).
     Episode(Extent),
@@ -37,9 +40,11 @@ pub(super) enum Cut {
     End(u64),
     /// Keeps only the cited requests, and the writes that have not failed.
     Effective,
-    /// Keeps only the cited requests, and this many before and after each beginning and end of a fault. Ends the storm after them.
+    /// Keeps only the cited requests, and this many before and after each beginning and end of a fault.
+    /// Ends the storm after them.
     NearFaults(usize),
-    /// Moves the last `count` faults to an earlier file operation like the one that they follow, and shortens the storm by as much.
+    /// Moves the last `count` faults to an earlier file operation like the one that they follow, and shortens
+    /// the storm by as much.
     Earlier { count: usize, skipped: usize },
 }
 
@@ -116,7 +121,8 @@ fn step_count(scenario: &Scenario) -> usize {
     request_count(scenario) + scenario.faults.len() + scenario.deviations.len()
 }
 
-/// Returns the scenario with each request at the time when it was sent. It then stays there when the one that it waited for is removed.
+/// Returns the scenario with each request at the time when it was sent.
+/// It then stays there when the one that it waited for is removed.
 fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
     let (mut copy, end) = (scenario.clone(), storm_end(scenario).unwrap_or(Time::MAX));
     for (index, operation) in copy.operations.iter_mut().flatten().enumerate() {
@@ -147,8 +153,8 @@ fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scena
     (2 * request_count(&cut) <= operations.len()).then(|| cut_at(&cut, round_up(last, 1)))
 }
 
-/// Returns the same run with aimed faults that wait for the first sync or stall, and without those that waited in vain. `None` if all do so
-/// already.
+/// Returns the same run with aimed faults that wait for the first sync or stall, and without those that
+/// waited in vain. `None` if all do so already.
 fn with_exact_aims(scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
     let counts = |fault: &Fault| matches!(&fault.fault, FaultKind::Aimed(aimed) if aimed.nth > 1);
     if clues.aimed_hits.is_empty() || !scenario.faults.iter().any(counts) {
@@ -173,7 +179,8 @@ fn with_only(scenario: &Scenario, indices: &[usize]) -> Scenario {
     Scenario { operations: Some(operations), ..scenario.clone() }
 }
 
-/// Returns the part of the storm that begins at `from`, moved to the beginning. Faults that are active then stay.
+/// Returns the part of the storm that begins at `from`, moved to the beginning.
+/// Faults that are active then stay.
 fn from_time(scenario: &Scenario, from: Time) -> Option<Scenario> {
     let mut rest = scenario.clone();
     rest.operations.get_or_insert_default().retain(|operation| operation.at >= from);

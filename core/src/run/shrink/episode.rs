@@ -1,6 +1,7 @@
 //! The first candidates for the failure of a system: the cited requests alone, with the faults that hit them.
 //!
-//! Every run of a system pays for its boot, so a budget holds few. The faults [keep their steps](super::aims).
+//! Every run of a system pays for its boot, so a budget holds few.
+//! The faults [keep their steps](super::aims).
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ use crate::sim::fault::{Fault, FaultKind};
 /// Maximum time before the first request of an episode, and minimum time after its last one.
 const MARGIN: Span = Span::from_millis(200);
 
-/// Maximum number of faults for which the requests that they hit are suspects, even though nothing cites them.
+/// Maximum number of faults for which the requests that they hit are suspects, even though nothing cites
+/// them.
 const MAX_UNCITED_FAULTS: usize = 2;
 
 /// How much of a run belongs to an episode.
@@ -23,16 +25,18 @@ const MAX_UNCITED_FAULTS: usize = 2;
 pub(super) enum Extent {
     /// The suspected requests, and the faults while they were in flight; if none began then, the next fault.
     Narrow,
-    /// Also two earlier requests, which end before any fault begins. They open connections, so that the suspects take their original path.
+    /// Also two earlier requests, which end before any fault begins.
+    /// They open connections, so that the suspects take their original path.
     Warm,
-    /// Also the two requests before them, which may have opened connections or written data, the next kill and the next loss of power.
+    /// Also the two requests before them, which may have opened connections or written data, the next kill
+    /// and the next loss of power.
     Wide,
 }
 
 /// Returns the part of a scenario that probably causes its failure, at the start of a run.
 ///
-/// Returns `None` if the scenario has no system, or no request is suspected. Its requests must have the times at
-/// which they were sent.
+/// Returns `None` if the scenario has no system, or no request is suspected.
+/// Its requests must have the times at which they were sent.
 pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Scenario> {
     if scenario.system.is_none() || !scenario.deviations.is_empty() {
         return None;
@@ -83,8 +87,8 @@ fn find_hit(fault: &Fault, clues: &Clues) -> Option<usize> {
     clues.anchors.iter().find(|anchor| anchor.fault == fault.at)?.request
 }
 
-/// Returns the indices of the cited requests. Without any, returns the request that each of a few faults has hit, or
-/// else the one that the last fault before the violation has hit.
+/// Returns the indices of the cited requests. Without any, returns the request that each of a few faults has
+/// hit, or else the one that the last fault before the violation has hit.
 fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
     if !clues.operations.is_empty() {
         return clues.operations.iter().copied().collect();
@@ -108,7 +112,8 @@ fn list_sent_before(scenario: &Scenario, time: Time) -> Vec<usize> {
     indices
 }
 
-/// Returns the last request of this client before a time, and the last one of another client, the later first. `None` if the client has none.
+/// Returns the last request of this client before a time, and the last one of another client, the later
+/// first. `None` if the client has none.
 fn choose_warm_up(scenario: &Scenario, client: u32, time: Time) -> Option<Vec<ExplicitOperation>> {
     let operations = scenario.operations.as_deref()?;
     let earlier = list_sent_before(scenario, time);

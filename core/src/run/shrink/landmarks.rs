@@ -1,6 +1,8 @@
-//! The rare file operations of a run, such as the steps of a compaction, and a candidate that moves faults to an earlier one.
+//! The rare file operations of a run, such as the steps of a compaction, and a candidate that moves faults to
+//! an earlier one.
 //!
-//! A fault that must hit such a step misses it as soon as an earlier request or fault is removed, so those all seem to be needed.
+//! A fault that must hit such a step misses it as soon as an earlier request or fault is removed, so those
+//! all seem to be needed.
 
 use std::sync::Arc;
 
@@ -32,9 +34,11 @@ impl Landmarks {
         }
     }
 
-    /// Moves the last `count` faults from the landmark that they follow to the first of its kind, after `skipped` others of that kind.
+    /// Moves the last `count` faults from the landmark that they follow to the first of its kind, after
+    /// `skipped` others of that kind.
     ///
-    /// The requests and faults before it stay, so the run gets there as it did. Returns `None` if there are no two such landmarks.
+    /// The requests and faults before it stay, so the run gets there as it did.
+    /// Returns `None` if there are no two such landmarks.
     pub(super) fn advance_faults(
         &self,
         scenario: &Scenario,

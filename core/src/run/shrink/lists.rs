@@ -1,6 +1,7 @@
 //! The lists of a scenario whose entries can be removed: faults, deviations, operations and nodes.
 //!
-//! A removed node becomes absent, so the other nodes keep their names. Faults, deviations and links that name it are adjusted or removed.
+//! A removed node becomes absent, so the other nodes keep their names.
+//! Faults, deviations and links that name it are adjusted or removed.
 
 use super::clues::Clues;
 use super::solvable::is_connected;
@@ -99,7 +100,8 @@ impl List {
                 if nodes_without_clients(&smaller).len() == present.len() - positions.len() {
                     return None;
                 }
-                // No node can be expected to pass in a split topology. A full mesh stays connected whichever nodes are removed.
+                // No node can be expected to pass in a split topology.
+                // A full mesh stays connected whichever nodes are removed.
                 if !is_connected(&smaller) && is_connected(scenario) {
                     smaller = with_total_topology(&smaller);
                 }
@@ -127,7 +129,8 @@ fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     smaller
 }
 
-/// Removes these nodes from all faults, deviations, groups and link overrides. Entries that then name no node are dropped.
+/// Removes these nodes from all faults, deviations, groups and link overrides.
+/// Entries that then name no node are dropped.
 pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     let mut smaller = scenario.clone();
     smaller.regions = scenario.regions.as_ref().and_then(|regions| regions.without(removed));
@@ -162,7 +165,8 @@ fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup
 
 /// Removes nodes from a link override. Returns `None` if it would apply to no link.
 fn link_without_nodes(change: &LinkOverride, removed: &NodeSet) -> Option<LinkOverride> {
-    // An unset `from` or `to` means all nodes, and stays unset. The outer `None` means that no node is left in the set.
+    // An unset `from` or `to` means all nodes, and stays unset.
+    // The outer `None` means that no node is left in the set.
     let prune = |nodes: &Option<NodeSet>| match nodes {
         None => Some(None),
         Some(nodes) => subtract(nodes, removed).map(Some),

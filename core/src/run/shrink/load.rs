@@ -1,7 +1,7 @@
 //! Tells whether a check fails only because a run has too few requests.
 //!
-//! A check that cites no request may know nothing of the history, and expect the result of the whole load, as `prints` does. A correct
-//! system then fails it, too, if requests are removed or if faults make them fail.
+//! A check that cites no request may know nothing of the history, and expect the result of the whole load, as
+//! `prints` does. A correct system then fails it, too, if requests are removed or if faults make them fail.
 
 use super::without_faults;
 use crate::run::Summary;

@@ -59,7 +59,8 @@ const FOR_RUST_NODES: &[Step] = &[
     remove(Nodes, Cited, Fine),
 ];
 
-/// A run of a program takes seconds, so a budget holds only dozens. The few faults go first, and then tell which requests and times matter.
+/// A run of a program takes seconds, so a budget holds only dozens.
+/// The few faults go first, and then tell which requests and times matter.
 const FOR_PROGRAMS: &[Step] = &[
     Step::Cut(Cut::Aims),
     Step::Cut(Cut::Episode(Narrow)),

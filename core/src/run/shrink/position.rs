@@ -1,4 +1,5 @@
-//! Where a stopped search was, so that another one can go on there with the smallest scenario, and tries no candidate again.
+//! Where a stopped search was, so that another one can go on there with the smallest scenario, and tries no
+//! candidate again.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,7 +17,8 @@ use crate::scenario::Scenario;
 pub struct SearchPosition {
     /// The index of the step in the plan. The settings are counted after its last step.
     pass: usize,
-    /// For a list, the length and the start of the range. For a setting, the number of candidates that are left, and 0.
+    /// For a list, the length and the start of the range.
+    /// For a setting, the number of candidates that are left, and 0.
     place: [usize; 2],
     has_progressed: bool,
     polished: Option<Size>,

@@ -1,4 +1,5 @@
-//! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as the original.
+//! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as
+//! the original.
 
 use super::aims::list_anchors;
 use super::clues::Clues;
@@ -12,7 +13,8 @@ use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
 use crate::workload::{Metric, Verdict};
 
-/// A candidate may run this many times as many events as the original run. The limit stops candidates that never end.
+/// A candidate may run this many times as many events as the original run.
+/// The limit stops candidates that never end.
 const MAX_EVENTS_FACTOR: u64 = 4;
 
 /// Why a scenario fails.
@@ -21,7 +23,8 @@ pub struct Reason {
     symptom: Symptom,
     /// Whether the scenario passes once faults and message loss are removed.
     needs_faults: bool,
-    /// Whether wipes destroyed every copy of the lost values. Then the faults are to blame, and not the protocol.
+    /// Whether wipes destroyed every copy of the lost values.
+    /// Then the faults are to blame, and not the protocol.
     no_disk_left: bool,
     /// Whether the topology is a connected graph.
     is_connected: bool,
@@ -97,7 +100,8 @@ impl Symptom {
 const ACKNOWLEDGED: &str = "acknowledged";
 
 impl Reason {
-    /// Runs a scenario with explicit operations and faults. Returns why it fails, and the run's summary; `None` if it passes.
+    /// Runs a scenario with explicit operations and faults.
+    /// Returns why it fails, and the run's summary; `None` if it passes.
     pub fn from_run(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
         let summary = protocol.run(scenario, None, None);
         let mut reason = Reason {
@@ -114,12 +118,14 @@ impl Reason {
 
     /// Returns whether another scenario fails for the same reason.
     ///
-    /// `candidate` must fail with the same fingerprint, and agree with the original on whether wipes destroyed all copies of the lost values.
-    /// To keep the shrinker from drifting to a scenario that no protocol can pass, it must also keep these properties if the original has them:
+    /// `candidate` must fail with the same fingerprint, and agree with the original on whether wipes
+    /// destroyed all copies of the lost values. To keep the shrinker from drifting to a scenario that no
+    /// protocol can pass, it must also keep these properties if the original has them:
     /// - It passes without faults and message loss.
     /// - It acknowledges a request.
-    /// - Its topology is connected. This is checked only if the original fails even without faults, or if `candidate` has dead links.
-    ///   In all other cases, a split topology already violates the first property.
+    /// - Its topology is connected. This is checked only if the original fails even without faults, or if
+    ///   `candidate` has dead links. In all other cases, a split topology already violates the first
+    ///   property.
     pub fn is_reproduced_by(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
         if !candidate.has_all_roles(protocol.role_layout(&candidate.protocol).as_ref()) {
             return false;

@@ -1,4 +1,5 @@
-//! Records what the shrinker needs of the run of a program: the fate of each request, and the rare file operations.
+//! Records what the shrinker needs of the run of a program: the fate of each request, and the rare file
+//! operations.
 
 use super::landmarks::Landmarks;
 use crate::base::time::Time;

@@ -1,8 +1,9 @@
-//! A whole search, with all its runs: gives the evidence of each run to the [`Shrinker`], and checks the result.
+//! A whole search, with all its runs: gives the evidence of each run to the [`Shrinker`], and checks the
+//! result.
 //!
-//! The search is optimistic. A candidate is accepted after a single run, which may end before the cluster has settled. Only the result is run
-//! in full and has to meet the [controls](Control). If it does not, the search returns to an earlier scenario that does, and from then on
-//! applies that check to each candidate.
+//! The search is optimistic. A candidate is accepted after a single run, which may end before the cluster has
+//! settled. Only the result is run in full and has to meet the [controls](Control). If it does not, the
+//! search returns to an earlier scenario that does, and from then on applies that check to each candidate.
 
 use std::ops::ControlFlow;
 
@@ -49,7 +50,8 @@ type RunningCandidates<'scope, 'env> = Lookahead<'scope, 'env, KeyedCandidate, O
 pub struct Search<'a> {
     /// The nodes that fail.
     pub protocol: &'a dyn Protocol,
-    /// A correct protocol for the same workload, with its name. If it passes the failing scenario, it must pass the result.
+    /// A correct protocol for the same workload, with its name.
+    /// If it passes the failing scenario, it must pass the result.
     pub reference: Option<(&'a dyn Protocol, &'a str)>,
     /// Whether two runs of the failing scenario are the same, as far as is known.
     pub is_repeatable: bool,
@@ -89,7 +91,8 @@ pub enum SearchError {
     NoFailure,
     /// The smallest scenario is not valid, which is a bug of the shrinker.
     Unreadable(ScenarioError),
-    /// Two runs of the smallest scenario have these digests, and differ from each other or from the run that the search accepted.
+    /// Two runs of the smallest scenario have these digests, and differ from each other or from the run that
+    /// the search accepted.
     NotDeterministic([Digest; 2]),
 }
 
@@ -109,8 +112,8 @@ impl<'a> Search<'a> {
 
     /// Shrinks a scenario whose run has the given summary.
     ///
-    /// `keep_going` is called with the smallest scenario so far before each batch of runs, and several times a
-    /// second while programs run. It stops the search by returning `false`.
+    /// `keep_going` is called with the smallest scenario so far before each batch of runs, and several times
+    /// a second while programs run. It stops the search by returning `false`.
     ///
     /// # Errors
     /// If the run does not fail, or if the failure of the result cannot be repeated.
@@ -167,7 +170,8 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Shrinks an explicit scenario on one thread, trying at most `max_candidates`. Returns `None` if it passes, or fails only sometimes.
+/// Shrinks an explicit scenario on one thread, trying at most `max_candidates`.
+/// Returns `None` if it passes, or fails only sometimes.
 pub(in crate::run) fn shrink_in_test(
     protocol: &dyn Protocol,
     failing: Scenario,
@@ -328,7 +332,8 @@ impl SearchState<'_> {
 
     /// Returns the current candidate, and those that follow if the decisions go on as they did.
     ///
-    /// A batch looks no further ahead than the streak is long. Filling all threads would waste most runs, since a wrong prediction voids the rest.
+    /// A batch looks no further ahead than the streak is long.
+    /// Filling all threads would waste most runs, since a wrong prediction voids the rest.
     fn predict_candidates(&self) -> Vec<(u64, Scenario)> {
         let is_program = self.shrinker.smallest().program.is_some();
         let head_start = if is_program { PROGRAM_HEAD_START } else { 0 };
@@ -359,8 +364,8 @@ impl SearchState<'_> {
         batch
     }
 
-    /// Runs the smallest scenario in full, side by side with its controls. Returns its summary if all is well. Otherwise returns to an earlier
-    /// scenario, from which the search goes on more carefully.
+    /// Runs the smallest scenario in full, side by side with its controls. Returns its summary if all is
+    /// well. Otherwise returns to an earlier scenario, from which the search goes on more carefully.
     fn check_result(&mut self) -> Result<Option<FullRun>, SearchError> {
         let checkpoint = self.accepted.last().expect("the original scenario stays");
         let (subject, is_original) = (checkpoint.subject(), self.accepted.len() == 1);
@@ -424,7 +429,8 @@ impl SearchState<'_> {
         Ok(Some(run()).filter(|(summary, _)| !is_interrupted(summary)).unwrap_or_else(run))
     }
 
-    /// Goes back to an accepted scenario that is sound, or else to the original. The steps double, because earlier scenarios cost more to check.
+    /// Goes back to an accepted scenario that is sound, or else to the original.
+    /// The steps double, because earlier scenarios cost more to check.
     fn return_to(&mut self, is_sound: impl Fn(&Self, &Checkpoint) -> bool) {
         for step in (0..).map(|exponent| 1_usize << exponent) {
             self.accepted.truncate(self.accepted.len().saturating_sub(step).max(1));

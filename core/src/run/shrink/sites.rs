@@ -1,7 +1,7 @@
 //! The settings of a scenario that the shrinker simplifies, such as latencies, durations and times.
 //!
-//! Each proposed value is smaller than the current one by some measure, so the search terminates. The settle time and the client timeout are
-//! never shortened, because every scenario fails if they are short enough.
+//! Each proposed value is smaller than the current one by some measure, so the search terminates. The settle
+//! time and the client timeout are never shortened, because every scenario fails if they are short enough.
 
 use super::flows::list_shorter_flows;
 use super::lists::{targets_mut, without_references};
@@ -51,13 +51,16 @@ pub(super) enum Setting {
     TimeLimit,
 }
 
-/// Maximum number of requests and faults whose times are simplified one by one. That would not make a larger scenario readable.
+/// Maximum number of requests and faults whose times are simplified one by one.
+/// That would not make a larger scenario readable.
 const MAX_STEPS_TO_POLISH: usize = 24;
 
-/// A gap, a fault or a latency is halved only if it is longer than this. Each try takes a run, and gains little for a reader.
+/// A gap, a fault or a latency is halved only if it is longer than this.
+/// Each try takes a run, and gains little for a reader.
 const SHORT_GAP: Span = Span::from_millis(100);
 
-/// Number of other seeds, and of shorter gaps, with which the removal of a fault is tried. Failures of Raft then keep a third fewer faults.
+/// Number of other seeds, and of shorter gaps, with which the removal of a fault is tried.
+/// Failures of Raft then keep a third fewer faults.
 const REMOVAL_TRIES: u64 = 32;
 
 impl Setting {
@@ -65,7 +68,8 @@ impl Setting {
     /// The settings up to this one take few runs, and often follow from the removal of a single entry.
     pub(super) const LAST_OF_EVERY_ROUND: Setting = Setting::ClusterShape;
 
-    /// Returns the next setting to simplify: first those that shorten all later runs, then global ones, each fault, and each operation.
+    /// Returns the next setting to simplify: first those that shorten all later runs, then global ones, each
+    /// fault, and each operation.
     pub(super) fn next(self, scenario: &Scenario) -> Option<Setting> {
         let operation_count = scenario.operations.as_ref().map_or(0, Vec::len);
         let is_small = operation_count + scenario.faults.len() <= MAX_STEPS_TO_POLISH;
@@ -261,7 +265,8 @@ fn shrink_latency(latency: Latency) -> Vec<Latency> {
     spans.into_iter().map(Latency::Constant).collect()
 }
 
-/// Returns copies of the scenario that each lack one feature of the cluster, such as its regions, its edges or one of its groups.
+/// Returns copies of the scenario that each lack one feature of the cluster, such as its regions, its edges
+/// or one of its groups.
 fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     let mut candidates = Vec::new();
     let last_id = scenario.members().iter().last().map_or(0, |node| node.0);
@@ -321,7 +326,8 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     candidates
 }
 
-/// Returns shorter durations, the shortest first: the minimum, and about half of a duration that is not short already.
+/// Returns shorter durations, the shortest first: the minimum, and about half of a duration that is not short
+/// already.
 fn shorter_spans(length: Span, min: Span) -> Vec<Span> {
     let half = (length > SHORT_GAP).then(|| round_fraction(length, 2));
     [min].into_iter().chain(half).filter(|span| *span < length).collect()
@@ -334,7 +340,8 @@ fn round_fraction(length: Span, divisor: u64) -> Span {
     Span::from_millis(millis / unit * unit)
 }
 
-/// Returns copies of the scenario in which the gap with this index is shorter, the shortest first. A gap that is a small part of the storm stays.
+/// Returns copies of the scenario in which the gap with this index is shorter, the shortest first.
+/// A gap that is a small part of the storm stays.
 fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let instants = instants(scenario);
     let (Some(&[start, end]), Some(&last)) = (instants.get(index..index + 2), instants.last()) else {
@@ -349,7 +356,8 @@ fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     [min, round_fraction(length, 8), round_fraction(length, 2)].into_iter().filter_map(with_length).collect()
 }
 
-/// Returns copies of the scenario without a fault that cannot go alone. Often it only decides which node wins an election, or when.
+/// Returns copies of the scenario without a fault that cannot go alone.
+/// Often it only decides which node wins an election, or when.
 fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let mut without = scenario.clone();
     let at = without.faults.remove(index).at;
@@ -390,7 +398,8 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
     candidates
 }
 
-/// Returns copies of a fault that begin with the millisecond of a request, or end with it, the shortest first.
+/// Returns copies of a fault that begin with the millisecond of a request, or end with it, the shortest
+/// first.
 fn narrow_to_requests(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
     let Some(end) = end_of(fault).or(storm_end(scenario)) else { return Vec::new() };
     let requests = scenario.operations.iter().flatten().map(|operation| operation.at);
@@ -405,7 +414,8 @@ fn narrow_to_requests(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
     periods.into_iter().map(to_fault).collect()
 }
 
-/// Returns earlier ends of the storm, the earliest first: right after the last step begins, and right after the last fault ends.
+/// Returns earlier ends of the storm, the earliest first: right after the last step begins, and right after
+/// the last fault ends.
 fn earlier_storm_ends(scenario: &Scenario) -> Vec<Time> {
     let Some(end) = storm_end(scenario) else { return Vec::new() };
     let last_start = start_times(scenario).into_iter().fold(load_start(scenario), Time::max);

@@ -1,7 +1,8 @@
 //! Checks that a correct node could pass a smaller scenario.
 //!
-//! Shrinking can produce scenarios that every protocol fails: the topology is split, a permanent partition isolates the only request, or the
-//! remaining nodes have no majority. Such a scenario says nothing about the tested node.
+//! Shrinking can produce scenarios that every protocol fails: the topology is split, a permanent partition
+//! isolates the only request, or the remaining nodes have no majority. Such a scenario says nothing about the
+//! tested node.
 
 use crate::base::id::NodeId;
 use crate::base::ratio::Chance;
@@ -15,7 +16,8 @@ use crate::sim::fault::FaultKind;
 use crate::sim::network::{LinkOverride, Override};
 use crate::workload::Verdict;
 
-/// A protocol that serves the same workload and passes the original scenario, as an example of a correct node.
+/// A protocol that serves the same workload and passes the original scenario, as an example of a correct
+/// node.
 #[derive(Clone)]
 pub struct Reference<'a> {
     protocol: &'a dyn Protocol,
@@ -24,12 +26,14 @@ pub struct Reference<'a> {
 }
 
 impl<'a> Reference<'a> {
-    /// Uses the protocol `name`, with its default settings, as the reference. Returns `None` if it does not pass `failing` either.
+    /// Uses the protocol `name`, with its default settings, as the reference.
+    /// Returns `None` if it does not pass `failing` either.
     pub fn new(protocol: &'a dyn Protocol, name: &str, failing: &Scenario) -> Option<Reference<'a>> {
         Reference::unchecked(protocol, name, failing).filter(|reference| reference.passes(failing))
     }
 
-    /// Like [`new`](Reference::new), but runs nothing. Returns `None` if the scenario is not valid for the protocol.
+    /// Like [`new`](Reference::new), but runs nothing.
+    /// Returns `None` if the scenario is not valid for the protocol.
     pub(super) fn unchecked(
         protocol: &'a dyn Protocol,
         name: &str,

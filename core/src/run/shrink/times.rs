@@ -1,6 +1,8 @@
-//! The times of a scenario: ends its storm earlier, shortens the idle gaps between its steps, and rounds times.
+//! The times of a scenario: ends its storm earlier, shortens the idle gaps between its steps, and rounds
+//! times.
 //!
-//! A step is a request, a deviation, or the beginning or end of a fault. No step is moved into the warm-up, which a correct node may need.
+//! A step is a request, a deviation, or the beginning or end of a fault.
+//! No step is moved into the warm-up, which a correct node may need.
 
 use crate::base::time::{Span, Time};
 use crate::scenario::document::{Document, Raw};
@@ -78,7 +80,8 @@ pub(super) fn start_times(scenario: &Scenario) -> Vec<Time> {
     times
 }
 
-/// Returns the distinct times from the end of the warm-up to the end of the storm at which something happens, including those two.
+/// Returns the distinct times from the end of the warm-up to the end of the storm at which something happens,
+/// including those two.
 pub(super) fn instants(scenario: &Scenario) -> Vec<Time> {
     let (start, end) = (load_start(scenario), storm_end(scenario));
     let mut times = start_times(scenario);
@@ -91,7 +94,8 @@ pub(super) fn instants(scenario: &Scenario) -> Vec<Time> {
     times
 }
 
-/// Returns the shortest length of the gap with this index. Steps stay apart, but the first one may come at once.
+/// Returns the shortest length of the gap with this index.
+/// Steps stay apart, but the first one may come at once.
 pub(super) fn min_gap(scenario: &Scenario, index: usize) -> Span {
     if index == 0 && !start_times(scenario).contains(&load_start(scenario)) {
         Span::ZERO
@@ -100,8 +104,8 @@ pub(super) fn min_gap(scenario: &Scenario, index: usize) -> Span {
     }
 }
 
-/// Returns the scenario with each gap between two [`instants`] changed to `new_length(index, length)`, which must not be longer.
-/// Returns `None` if nothing changes.
+/// Returns the scenario with each gap between two [`instants`] changed to `new_length(index, length)`, which
+/// must not be longer. Returns `None` if nothing changes.
 pub(super) fn with_gaps(scenario: &Scenario, new_length: impl Fn(usize, Span) -> Span) -> Option<Scenario> {
     let old = instants(scenario);
     let mut new = vec![old[0]];
@@ -142,7 +146,8 @@ fn rounded(scenario: &Scenario, time: Time, unit_millis: u64) -> Time {
     round_down(time, unit_millis).max(load_start(scenario).min(time))
 }
 
-/// Rounds the times of operations and faults down to multiples of `unit_millis`. Returns `None` if nothing changes.
+/// Rounds the times of operations and faults down to multiples of `unit_millis`.
+/// Returns `None` if nothing changes.
 pub(super) fn round_all(scenario: &Scenario, unit_millis: u64) -> Option<Scenario> {
     let mut copy = scenario.clone();
     for operation in copy.operations.iter_mut().flatten() {

@@ -17,7 +17,8 @@ use crate::scenario::Scenario;
 use crate::workload::Verdict;
 use crate::workload::problem_kind::ProblemKind;
 
-/// Minimum time that a candidate may run past its storm, if the failure is one that stops a run, such as a broken invariant.
+/// Minimum time that a candidate may run past its storm, if the failure is one that stops a run, such as a
+/// broken invariant.
 const MIN_OVERTIME: Span = Span::from_millis(250);
 
 /// What the run of a failing candidate has shown.
@@ -38,7 +39,8 @@ pub(super) fn is_interrupted(summary: &Summary) -> bool {
     summary.problems.iter().any(|problem| ProblemKind::of(problem) == Some(ProblemKind::Interrupted))
 }
 
-/// Whether scenarios without faults have passed, by their keys. Such a scenario can be both a candidate and the control of another.
+/// Whether scenarios without faults have passed, by their keys.
+/// Such a scenario can be both a candidate and the control of another.
 pub(super) type FaultFreeVerdicts = Mutex<IndexMap<u64, bool>>;
 
 /// The runs of candidates.
@@ -54,11 +56,13 @@ pub(super) struct CandidateRunner<'a> {
     protocol: &'a dyn Protocol,
     symptom: &'a Symptom,
     fault_free: &'a FaultFreeVerdicts,
-    /// How often a candidate must fail. A program that is not deterministic must fail twice, so that no candidate is accepted by chance.
+    /// How often a candidate must fail.
+    /// A program that is not deterministic must fail twice, so that no candidate is accepted by chance.
     required_failures: usize,
     /// Whether the topology of the original scenario is connected. Then no candidate may split it.
     is_connected: bool,
-    /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to settle.
+    /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to
+    /// settle.
     short_settle: Option<Span>,
 }
 
@@ -99,7 +103,8 @@ impl<'a> Trials<'a> {
         Trials { runner, outcomes: IndexMap::default() }
     }
 
-    /// From now on, runs candidates with their whole time to settle. Returns `false` if they were already run so.
+    /// From now on, runs candidates with their whole time to settle.
+    /// Returns `false` if they were already run so.
     ///
     /// Only the rejections that are `decided` stay, since which others are known depends on the threads.
     pub(super) fn restore_settling(&mut self, decided: &IndexSet<u64>) -> bool {
@@ -162,7 +167,8 @@ impl CandidateRunner<'_> {
     }
 }
 
-/// Returns whether a run has failed regardless of what happens while the cluster settles: the failure stopped it, or nothing is checked at its end.
+/// Returns whether a run has failed regardless of what happens while the cluster settles: the failure stopped
+/// it, or nothing is checked at its end.
 fn is_independent_of_settling(summary: &Summary) -> bool {
     let is_invariant = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Invariant);
     summary.stopped_at_failure()

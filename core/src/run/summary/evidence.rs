@@ -27,7 +27,8 @@ const MAX_TEXT_CHARS: usize = 160;
 /// Maximum number of nodes that evidence names besides those of its operations.
 const MAX_OTHER_NODES: usize = 100;
 
-/// The evidence of a run. Problems are looked up by their content, so the list of problems may be changed freely.
+/// The evidence of a run.
+/// Problems are looked up by their content, so the list of problems may be changed freely.
 #[derive(Clone, Debug, Default)]
 pub struct EvidenceTable {
     pub(super) by_problem: IndexMap<Problem, Evidence>,
@@ -47,7 +48,8 @@ impl Summary {
 
     /// Returns the evidence for one of the [`problems`](Summary::problems).
     ///
-    /// It is `None` if the judge [cited](crate::workload::RunContext::cite) nothing, and after the first 100 problems of a kind.
+    /// It is `None` if the judge [cited](crate::workload::RunContext::cite) nothing, and after the first 100
+    /// problems of a kind.
     pub fn evidence_of(&self, problem: &Problem) -> Option<&Evidence> {
         self.evidence_table.by_problem.get(problem)
     }
@@ -71,9 +73,11 @@ impl Summary {
         self.evidence_table.by_problem.insert(problem, evidence);
     }
 
-    /// Gives the cited operations their numbers in traces. `operations` returns the number of each entry of the history.
+    /// Gives the cited operations their numbers in traces.
+    /// `operations` returns the number of each entry of the history.
     ///
-    /// An engine calls this once after [`summarize`](super::summarize), which knows only the positions in the history.
+    /// An engine calls this once after [`summarize`](super::summarize), which knows only the positions in the
+    /// history.
     #[doc(hidden)]
     pub fn number_operations(&mut self, operations: impl FnOnce() -> Vec<usize>) {
         let EvidenceTable { by_problem, unanswered, .. } = &mut self.evidence_table;
@@ -167,7 +171,8 @@ fn shorten(text: &str) -> String {
     printable(&truncate_chars(text, MAX_TEXT_CHARS))
 }
 
-/// Returns the fields of a response, or "ok" if it has none. The type is named only if it is not the usual one.
+/// Returns the fields of a response, or "ok" if it has none.
+/// The type is named only if it is not the usual one.
 fn describe_response(request: &dyn Payload, response: &dyn Payload) -> String {
     let text = describe_payload(response, MAX_TEXT_CHARS);
     let usual_type = request.type_name().map(|name| format!("{name}_ok"));
@@ -206,7 +211,8 @@ pub(super) struct CitationResolver<'a> {
     /// The invocation of each node's last final request.
     final_requests: IndexMap<NodeId, HistoryIndex>,
     ended: Time,
-    /// The operations that were cited before, by position, with their keys. Many problems may cite one long read.
+    /// The operations that were cited before, by position, with their keys.
+    /// Many problems may cite one long read.
     described: IndexMap<usize, (CitedOperation, Vec<Value>)>,
 }
 

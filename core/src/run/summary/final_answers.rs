@@ -1,7 +1,8 @@
-//! The rule that nodes answer the final request. It holds for every workload and in both engines, because a judge that looks only at the
-//! answers would pass a cluster that gives none.
+//! The rule that nodes answer the final request. It holds for every workload and in both engines, because a
+//! judge that looks only at the answers would pass a cluster that gives none.
 //!
-//! A correct node may need a quorum for its answer. So a node is excused if the scenario keeps it from reaching a majority forever.
+//! A correct node may need a quorum for its answer.
+//! So a node is excused if the scenario keeps it from reaching a majority forever.
 
 use super::Summary;
 use crate::base::hash::{IndexMap, IndexSet};
@@ -33,7 +34,8 @@ pub(in crate::run) struct FinalAnswers {
     is_judged: bool,
     /// Whether any final request succeeded.
     has_success: bool,
-    /// The nodes whose final requests all failed, each with the reason for its last one. Nodes that were asked to leave are not listed.
+    /// The nodes whose final requests all failed, each with the reason for its last one.
+    /// Nodes that were asked to leave are not listed.
     failures: Vec<(NodeId, Reason)>,
 }
 
@@ -107,13 +109,15 @@ impl Summary {
     }
 }
 
-/// Fails the run if a node gave no answer to its final request although it could have. Returns warnings about the other nodes without an answer.
+/// Fails the run if a node gave no answer to its final request although it could have.
+/// Returns warnings about the other nodes without an answer.
 ///
 /// A second call does nothing.
 pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<(String, WarningKind)> {
     let FinalAnswers { request, is_unasked, has_only_unused, is_judged, has_success, failures } =
         &summary.stats.final_answers.clone();
-    // Missing answers may be a consequence of another problem. The built-in judges also report them in their own terms.
+    // Missing answers may be a consequence of another problem.
+    // The built-in judges also report them in their own terms.
     if *is_judged
         || summary.stats.final_answers.is_complete()
         || summary.verdict == Verdict::Fail
@@ -181,8 +185,8 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
     warnings
 }
 
-/// Lets a run pass whose only problem is that some nodes refused their final request with a definite error, as the followers of a server
-/// may. Returns the warning that says so.
+/// Lets a run pass whose only problem is that some nodes refused their final request with a definite error,
+/// as the followers of a server may. Returns the warning that says so.
 pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     let FinalAnswers { request, has_success, failures, .. } = &mut summary.stats.final_answers;
     let is_refusal = |reason: &Reason| matches!(reason, Reason::Rejected(error) if error.code.is_definite() && !describes_state(error.code));
@@ -240,8 +244,8 @@ impl PermanentFaults {
         permanent
     }
 
-    /// Returns whether the node is impaired, or has no majority: itself and the healthy nodes to which it has links in both directions.
-    /// It may need a majority of a role, too.
+    /// Returns whether the node is impaired, or has no majority: itself and the healthy nodes to which it has
+    /// links in both directions. It may need a majority of a role, too.
     fn excuses(&self, node: NodeId) -> bool {
         if self.impaired.is_empty() && self.cuts.is_empty() {
             return false;

@@ -14,7 +14,8 @@ use crate::workload::{Problem, Verdict};
 /// Maximum length of a line of stderr in a report, in characters.
 pub const MAX_STDERR_CHARS: usize = 500;
 
-/// Maximum number of different errors that are kept, because a node may write a different one for each message.
+/// Maximum number of different errors that are kept, because a node may write a different one for each
+/// message.
 const MAX_ERRORS: usize = 3;
 
 /// The failures and errors of programs in a run. Empty for Rust nodes.
@@ -23,7 +24,8 @@ const MAX_ERRORS: usize = 3;
 pub struct ProgramIncidents {
     /// The processes that ended without a fault of the scenario, in order of time.
     pub failures: Vec<ProgramFailure>,
-    /// Different errors on stderr that a process survived, such as the stack trace of a handler. Empty if the run passed.
+    /// Different errors on stderr that a process survived, such as the stack trace of a handler.
+    /// Empty if the run passed.
     pub errors: Vec<ProgramError>,
     /// The logs that explain why a test of servers does not pass. Empty if it passed.
     pub quotes: Vec<LogQuote>,
@@ -35,7 +37,8 @@ pub struct ProgramIncidents {
     pub served_types: Vec<String>,
     /// The node of each exit that a fault has excused, with words for that fault, such as "a full disk".
     pub excused_exits: Vec<(NodeId, &'static str)>,
-    /// The start and the real end of each stop that lasted longer than its fault, because a server did not exit.
+    /// The start and the real end of each stop that lasted longer than its fault, because a server did not
+    /// exit.
     pub long_stops: Vec<(Time, Time)>,
     /// The node that no longer answers, if the run fails for that reason.
     pub hang: Option<Hang>,
@@ -87,7 +90,8 @@ pub struct ProgramFailure {
     pub end: ProcessEnd,
     /// Its last lines on stderr, without control characters.
     pub stderr: Vec<String>,
-    /// The last line or packet that it was given, truncated, without control characters. In real time it may not have read that line yet.
+    /// The last line or packet that it was given, truncated, without control characters.
+    /// In real time it may not have read that line yet.
     pub last_input: Option<String>,
 }
 
@@ -116,7 +120,8 @@ pub struct ProgramError {
 }
 
 impl ProgramFailure {
-    /// Formats the end of stderr. Returns `None` for fewer than two lines, because the problem quotes one line.
+    /// Formats the end of stderr.
+    /// Returns `None` for fewer than two lines, because the problem quotes one line.
     pub fn excerpt(&self) -> Option<String> {
         format_stderr_tail(&format!("{}'s", self.node), &self.stderr)
     }
@@ -158,8 +163,8 @@ impl ProgramIncidents {
         }
     }
 
-    /// Adds words to the [fingerprint](Summary::fingerprint) of a run whose first problem is of this kind. Only the
-    /// first words for a kind count.
+    /// Adds words to the [fingerprint](Summary::fingerprint) of a run whose first problem is of this kind.
+    /// Only the first words for a kind count.
     pub fn set_identity(&mut self, kind: &str, words: String) {
         if !words.is_empty() {
             self.identities.entry(kind.to_owned()).or_insert(words);

@@ -1,6 +1,7 @@
 //! The thread that notices a handler which does not return.
 //!
-//! It counts the CPU time of the handler's thread, so a busy machine, a debugger or a full pipe fails no node.
+//! It counts the CPU time of the handler's thread, so a busy machine, a debugger or a full pipe fails no
+//! node.
 
 use std::sync::{Arc, Once};
 use std::time::Duration;

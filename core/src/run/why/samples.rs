@@ -1,6 +1,8 @@
-//! A thread pool for the reruns of `why`. Its threads live for the whole search, so that each can reuse its snapshots of the simulation.
+//! A thread pool for the reruns of `why`.
+//! Its threads live for the whole search, so that each can reuse its snapshots of the simulation.
 //!
-//! Snapshots cannot move between threads, so [`run_in_order`](crate::base::thread_pool::run_in_order) cannot keep them between batches.
+//! Snapshots cannot move between threads, so [`run_in_order`](crate::base::thread_pool::run_in_order) cannot
+//! keep them between batches.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,7 +29,8 @@ pub(super) struct ReplayPool {
     changed: Condvar,
 }
 
-/// A guard for a running job, with its outcome once known. Dropping it marks the job as finished, even after a panic.
+/// A guard for a running job, with its outcome once known.
+/// Dropping it marks the job as finished, even after a panic.
 struct ReplayGuard<'a> {
     pool: &'a ReplayPool,
     outcome: Option<ReplayOutcome>,
@@ -65,7 +68,8 @@ impl ReplayPool {
         }
     }
 
-    /// Replays `runs` on the workers and on the calling thread. Returns their outcomes in any order, or `None` if `stop` was set.
+    /// Replays `runs` on the workers and on the calling thread.
+    /// Returns their outcomes in any order, or `None` if `stop` was set.
     pub(super) fn run_all(
         &self,
         runs: impl Iterator<Item = Reseed>,
@@ -93,7 +97,8 @@ impl ReplayPool {
     }
 }
 
-/// Calls `search` with a pool of `thread_count` threads, including the caller's. Each thread gets its replay function from `new_replay`.
+/// Calls `search` with a pool of `thread_count` threads, including the caller's.
+/// Each thread gets its replay function from `new_replay`.
 ///
 /// # Panics
 /// If a run panics.

@@ -19,7 +19,8 @@ pub struct ScenarioError {
     pub place: String,
     /// Where the invalid value came from. `Document::locate_error` computes `place` from it.
     pub(super) at: Option<Box<ItemOrigin>>,
-    /// This and `at` are boxed, because clippy warns users whose functions return an error of 128 bytes or more.
+    /// This and `at` are boxed, because clippy warns users whose functions return an error of 128 bytes or
+    /// more.
     pub(super) cause: Box<Cause>,
 }
 
@@ -80,7 +81,8 @@ impl ScenarioError {
 
     crate::former_name!(below => under_key(self: Self, key: &str) -> ScenarioError);
 
-    /// Sets `place` directly, such as to "--workload", for an error that does not point to a value in a parsed document.
+    /// Sets `place` directly, such as to "--workload", for an error that does not point to a value in a
+    /// parsed document.
     #[must_use]
     pub fn with_position(mut self, place: impl Into<String>) -> ScenarioError {
         self.place = place.into();
@@ -89,7 +91,8 @@ impl ScenarioError {
 
     crate::former_name!(standing => with_position(self: Self, place: impl Into<String>) -> ScenarioError);
 
-    /// Attributes the error to `child`, the value of `key`: prepends the key to the path, and sets the origin if there is none yet.
+    /// Attributes the error to `child`, the value of `key`: prepends the key to the path, and sets the origin
+    /// if there is none yet.
     pub(super) fn in_child(self, key: &dyn fmt::Display, child: &Item) -> ScenarioError {
         self.or_origin(&child.origin).under_key(&key.to_string())
     }
@@ -101,7 +104,8 @@ impl ScenarioError {
     }
 }
 
-/// Returns the allowed word that is most similar to a misspelt word, or `None` if no allowed word is similar enough.
+/// Returns the allowed word that is most similar to a misspelt word, or `None` if no allowed word is similar
+/// enough.
 pub fn nearest<'a>(word: &str, allowed: &[&'a str]) -> Option<&'a str> {
     let distance =
         |candidate: &str| strsim::damerau_levenshtein(&word.to_lowercase(), &candidate.to_lowercase());

@@ -1,11 +1,14 @@
-//! Tolerates common deviations from JSON: comments, trailing commas, typographic quotes and unusual white space.
+//! Tolerates common deviations from JSON: comments, trailing commas, typographic quotes and unusual white
+//! space.
 //!
-//! Everything that is not JSON is replaced by spaces of the same length, so that positions in the text stay valid.
+//! Everything that is not JSON is replaced by spaces of the same length, so that positions in the text stay
+//! valid.
 
 /// Typographic quotes that word processors use instead of `"`.
 const TYPOGRAPHIC_QUOTES: [char; 5] = ['“', '”', '„', '‟', '″'];
 
-/// Blanks out comments and trailing commas, and normalizes quotes and white space. Byte offsets are preserved.
+/// Blanks out comments and trailing commas, and normalizes quotes and white space.
+/// Byte offsets are preserved.
 pub(super) fn to_strict_json(text: &str) -> String {
     let mut json = String::with_capacity(text.len());
     // Position of the last comma, if nothing but white space and comments has followed it.
@@ -68,7 +71,8 @@ fn line_len(text: &str) -> usize {
     text.find(['\n', '\r']).unwrap_or(text.len())
 }
 
-/// Returns the length in bytes of the JSON string at the start of a text, with its quotes, or 1 if the string does not end on its line.
+/// Returns the length in bytes of the JSON string at the start of a text, with its quotes, or 1 if the string
+/// does not end on its line.
 fn string_len(text: &str) -> usize {
     let mut is_escaped = false;
     for (index, byte) in text.bytes().enumerate().skip(1) {
@@ -81,7 +85,8 @@ fn string_len(text: &str) -> usize {
     1
 }
 
-/// Returns the byte length of the typographically quoted string that begins `text`. If it is unclosed, only its opening quote counts.
+/// Returns the byte length of the typographically quoted string that begins `text`.
+/// If it is unclosed, only its opening quote counts.
 fn typographic_string_len(text: &str) -> usize {
     let is_delimiter = |c: char| "\n\r\"".contains(c) || TYPOGRAPHIC_QUOTES.contains(&c);
     match text.char_indices().skip(1).find(|(_, c)| is_delimiter(*c)) {
@@ -90,7 +95,8 @@ fn typographic_string_len(text: &str) -> usize {
     }
 }
 
-/// Recognizes common syntax errors, and returns the position and a hint. `offset` is where the parser stopped.
+/// Recognizes common syntax errors, and returns the position and a hint.
+/// `offset` is where the parser stopped.
 pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str)> {
     let whole_file_hint = match text.trim_start() {
         "" => Some("the file is empty"),

@@ -1,7 +1,7 @@
 //! Lets null switch off any optional key, whatever its type.
 //!
-//! A deserializer must announce a key before it learns whether the key's type has a null, as an `Option` does. So the value is read as it
-//! is written, and read again without each null that a type refuses.
+//! A deserializer must announce a key before it learns whether the key's type has a null, as an `Option`
+//! does. So the value is read as it is written, and read again without each null that a type refuses.
 
 use std::borrow::Cow;
 
@@ -49,7 +49,8 @@ impl<'a> WithoutNulls<'a> {
     }
 }
 
-/// Removes the nulls at a path, and returns their number. An index in the path stands for all entries of its list.
+/// Removes the nulls at a path, and returns their number.
+/// An index in the path stands for all entries of its list.
 fn remove_nulls(item: &mut Item, keys: &[&str]) -> usize {
     let [key, deeper_keys @ ..] = keys else { return 0 };
     match &mut item.kind {

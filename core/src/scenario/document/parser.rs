@@ -19,7 +19,8 @@ impl<'a> ItemParser<'a> {
         (slice.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
     }
 
-    /// Converts valid JSON into an item, recursively. Fails on duplicate keys and on nesting that is too deep.
+    /// Converts valid JSON into an item, recursively.
+    /// Fails on duplicate keys and on nesting that is too deep.
     pub(super) fn parse_item(&self, raw: &'a RawValue, depth: usize) -> Result<Item, ScenarioError> {
         let json = raw.get();
         let origin = ItemOrigin::Text(self.offset(json));
@@ -36,7 +37,8 @@ impl<'a> ItemParser<'a> {
                 let mut keys = IndexSet::default();
                 let mut previous_end = self.offset(json) + 1;
                 for (key, raw) in fields {
-                    // The key starts at the first quote after the previous value, since only a comma and white space lie between.
+                    // The key starts at the first quote after the previous value, since only a comma and
+                    // white space lie between.
                     let key_offset = previous_end + self.text[previous_end..].find('"').unwrap_or_default();
                     let origin = ItemOrigin::Text(key_offset);
                     previous_end = self.offset(raw.get()) + raw.get().len();

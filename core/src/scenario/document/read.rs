@@ -1,6 +1,7 @@
 //! Deserializes any type from a value in a document. Errors carry the position of the invalid value.
 //!
-//! An enum is written as `"variant"` or as `{ "variant": content }`. A type without fields can be written as `{}`.
+//! An enum is written as `"variant"` or as `{ "variant": content }`. A type without fields can be written as
+//! `{}`.
 
 use std::fmt;
 
@@ -19,7 +20,8 @@ type ReadResult<T> = Result<T, ScenarioError>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Raw(pub String);
 
-/// A marker. When [`Raw`] passes this name to `deserialize_newtype_struct`, the deserializer returns the JSON text of the value.
+/// A marker. When [`Raw`] passes this name to `deserialize_newtype_struct`, the deserializer returns the JSON
+/// text of the value.
 const RAW_TYPE_NAME: &str = "$rumormill::raw";
 
 impl<'de> Deserialize<'de> for Raw {
@@ -101,7 +103,8 @@ impl<'de> Deserializer<'de> for &Item {
         visitor: V,
     ) -> ReadResult<V::Value> {
         match &self.kind {
-            // A bare number such as 10 where a distribution such as "10ms" is expected. The visitor's error shows the valid units.
+            // A bare number such as 10 where a distribution such as "10ms" is expected.
+            // The visitor's error shows the valid units.
             ItemKind::Number(text) if name == distribution::TYPE_NAME => visit_number(text, visitor),
             _ => visitor.visit_enum(self.as_variant(allowed)?),
         }

@@ -1,6 +1,7 @@
 //! Where cloud regions are, to estimate the time that a message takes between them.
 //!
-//! The names are those of Amazon Web Services. The coordinates are those of the city or area that its documentation gives for a region.
+//! The names are those of Amazon Web Services.
+//! The coordinates are those of the city or area that its documentation gives for a region.
 
 /// Latitude and longitude in degrees.
 pub(super) type LatLon = (f64, f64);

@@ -1,6 +1,8 @@
-//! The queue of one link, which transmits one thing at a time. It knows durations, but no messages and no rates.
+//! The queue of one link, which transmits one thing at a time.
+//! It knows durations, but no messages and no rates.
 //!
-//! A transmission either waits for all earlier ones, or overtakes them. Those that it overtakes then end later by its duration.
+//! A transmission either waits for all earlier ones, or overtakes them.
+//! Those that it overtakes then end later by its duration.
 
 use crate::base::time::{Span, Time};
 
@@ -36,7 +38,8 @@ impl LinkQueue {
         (self.idle_at.since(now) <= max_wait).then(|| self.append(now, duration))
     }
 
-    /// Adds a transmission that waits only for other overtaking ones, and returns its end. `None` if it would wait longer than `max_wait`.
+    /// Adds a transmission that waits only for other overtaking ones, and returns its end.
+    /// `None` if it would wait longer than `max_wait`.
     pub(super) fn try_overtake(&mut self, now: Time, duration: Span, max_wait: Span) -> Option<Time> {
         if self.overtaking_ends_at.since(now) > max_wait {
             return None;
@@ -49,7 +52,8 @@ impl LinkQueue {
 
     /// Returns the transmission with its new end if it was overtaken, or `None` if it has ended.
     ///
-    /// Call this at the transmission's `end`: after that, transmissions that came too late to overtake it would count, too.
+    /// Call this at the transmission's `end`: after that, transmissions that came too late to overtake it
+    /// would count, too.
     pub(super) fn postponed(&self, transmission: Transmission) -> Option<Transmission> {
         let delay = self.overtaking_total.as_nanos() - transmission.overtaking_total.as_nanos();
         let end = transmission.end + Span::from_nanos(delay);

@@ -4,7 +4,8 @@ use super::Clients;
 use crate::node::Data;
 
 impl<Q: Data, A: Data> Clients<Q, A> {
-    /// Returns a copy, or `None` if the workload keeps a session for each client, since sessions are not copied.
+    /// Returns a copy, or `None` if the workload keeps a session for each client, since sessions are not
+    /// copied.
     pub(in crate::sim) fn snapshot(&self) -> Option<Clients<Q, A>> {
         let Clients { when_busy, key, history_index, first_client, stand_ins, late, .. } = *self;
         self.sessions.is_none().then(|| Clients {

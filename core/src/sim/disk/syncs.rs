@@ -1,4 +1,5 @@
-//! The syncs of one node. Its disk handles them one after the other. A blocking sync delays the node's later effects and all its inputs.
+//! The syncs of one node. Its disk handles them one after the other.
+//! A blocking sync delays the node's later effects and all its inputs.
 
 use std::collections::VecDeque;
 
@@ -18,7 +19,8 @@ use crate::sim::untouched_faults::Contact;
 use crate::sim::{Observer as _, Sim, TraceEvent};
 use crate::workload::EventCollector;
 
-/// The changes that a crash has undone, in words. They are listed only for an observer that wants annotations.
+/// The changes that a crash has undone, in words.
+/// They are listed only for an observer that wants annotations.
 pub(crate) struct LostWrites(Vec<String>);
 
 /// The disk of a node that is up.
@@ -48,9 +50,11 @@ impl<N: Node> Disk<N> {
         (self.pending.is_empty() && !self.blocks_node()).then(|| Disk::new(self.synced.clone()))
     }
 
-    /// Returns every state that a crash could leave on disk, oldest first: the synced state, each pending sync, and the current state.
+    /// Returns every state that a crash could leave on disk, oldest first: the synced state, each pending
+    /// sync, and the current state.
     fn versions(&self, node: &N) -> Vec<N::Durable> {
-        // A blocked node's current state includes writes that follow its sync. A real program would not have made those writes yet.
+        // A blocked node's current state includes writes that follow its sync.
+        // A real program would not have made those writes yet.
         let current = (!self.blocks_node()).then(|| node.to_durable());
         let pending = self.pending.iter().map(|(_, sync)| sync.state.clone());
         std::iter::once(self.synced.clone()).chain(pending).chain(current).collect()
@@ -74,7 +78,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.hosts[id.index()].cold_state_mut().disk.as_deref_mut()
     }
 
-    /// Moves the effects that follow a blocking sync from the outbox to the disk. Returns the syncs that can begin now.
+    /// Moves the effects that follow a blocking sync from the outbox to the disk.
+    /// Returns the syncs that can begin now.
     pub(crate) fn block_effects(&mut self, id: NodeId, outbox: &mut Outbox<N>) -> Vec<SyncRequest<N>> {
         // The kernel of a program has effects while its node is down, but no syncs.
         if let Some(disk) = self.disk_mut(id) {
@@ -97,7 +102,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.aim_at(id, Activity::Sync, due);
     }
 
-    /// Finishes the node's oldest sync. A background sync then fires its timer; a blocking sync lets the node continue.
+    /// Finishes the node's oldest sync.
+    /// A background sync then fires its timer; a blocking sync lets the node continue.
     pub(crate) fn finish_sync(&mut self, id: NodeId) {
         let now = self.now;
         // If no sync is due, this event belongs to a sync from before a crash.
@@ -148,7 +154,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Restarts a node whose sync has failed, at the end of the fault. A program has been running until now, and loses power first.
+    /// Restarts a node whose sync has failed, at the end of the fault.
+    /// A program has been running until now, and loses power first.
     pub(crate) fn restart_after_failed_sync(&mut self, id: NodeId) {
         if N::program_disks(&self.config).is_some() {
             self.take_down(id, DataLoss::SomeUnsynced);
@@ -158,7 +165,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.start_or_resume(id);
     }
 
-    /// Applies `loss` to the files of a program that is down. Unsynced files outlive a kill, so a later crash can still lose them.
+    /// Applies `loss` to the files of a program that is down.
+    /// Unsynced files outlive a kill, so a later crash can still lose them.
     pub(crate) fn lose_files(&mut self, id: NodeId, loss: DataLoss) {
         let Some(disks) = N::program_disks(&self.config) else { return };
         if let Some(text) = disks.take_down(id, self.now, loss, &mut self.disks.key(id, self.now).stream()) {
@@ -167,7 +175,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the highest number of a state that a crash can leave now. It is 0 if all writes are synced, or if the node is down.
+    /// Returns the highest number of a state that a crash can leave now.
+    /// It is 0 if all writes are synced, or if the node is down.
     pub(crate) fn last_crash_state(&self, id: NodeId) -> u32 {
         let disk = self.hosts[id.index()].cold_state().and_then(|cold| cold.disk.as_deref());
         let Some((disk, node)) = disk.zip(self.node(id)) else { return 0 };
@@ -177,7 +186,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the state that survives a crash now, and the writes that it lacks. `None` if the node is down or loses its whole disk.
+    /// Returns the state that survives a crash now, and the writes that it lacks.
+    /// `None` if the node is down or loses its whole disk.
     pub(crate) fn surviving_state(
         &mut self,
         id: NodeId,

@@ -1,4 +1,5 @@
-//! A crash or kill that waits for a sync or a stall. One at a random time rarely hits a sync of a millisecond.
+//! A crash or kill that waits for a sync or a stall.
+//! One at a random time rarely hits a sync of a millisecond.
 //!
 //! This module has only the data. [`aimed_faults`](crate::sim::aimed_faults) applies it.
 
@@ -21,7 +22,8 @@ pub struct AimedFault {
     pub nodes: NodeSet,
     /// What the fault waits for.
     pub during: Activity,
-    /// Which of the syncs or stalls that begin during the fault it waits for, counted from 1 over all its nodes.
+    /// Which of the syncs or stalls that begin during the fault it waits for, counted from 1 over all its
+    /// nodes.
     #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
@@ -47,7 +49,8 @@ pub enum Outage {
 pub enum Activity {
     /// A sync of a node's disk.
     Sync,
-    /// The stall of a thread that is about to write, or to change a file. It needs a fault `stall` at the same time.
+    /// The stall of a thread that is about to write, or to change a file.
+    /// It needs a fault `stall` at the same time.
     Stall,
 }
 

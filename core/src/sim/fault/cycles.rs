@@ -1,6 +1,8 @@
-//! The kinds of random faults that real servers need: outages of all nodes, aimed outages, slow syncs and stalls.
+//! The kinds of random faults that real servers need: outages of all nodes, aimed outages, slow syncs and
+//! stalls.
 //!
-//! Such runs are short, because they are expensive. So each run gets several cycles of a fault and a gap, whatever the interval is.
+//! Such runs are short, because they are expensive.
+//! So each run gets several cycles of a fault and a gap, whatever the interval is.
 
 use super::nemesis::draw_targets;
 use super::program::{ProgramFault, program_fault};
@@ -13,17 +15,21 @@ use crate::sim::network::Latency;
 /// A run has at least this many cycles, on average.
 const MIN_CYCLES: u64 = 4;
 
-/// An outage is shortened by up to this many halvings: even a short one loses state, and the nodes must have time to work.
+/// An outage is shortened by up to this many halvings: even a short one loses state, and the nodes must have
+/// time to work.
 const MAX_OUTAGE_HALVINGS: u64 = 6;
 
-/// An aimed fault picks one of the next so many syncs, or calls that may stall. The first one alone would spare the rest of each burst.
-/// Both numbers have many divisors, so the syncs of short bursts are hit equally often. The larger one reaches the end of long bursts.
+/// An aimed fault picks one of the next so many syncs, or calls that may stall. The first one alone would
+/// spare the rest of each burst. Both numbers have many divisors, so the syncs of short bursts are hit
+/// equally often. The larger one reaches the end of long bursts.
 const AIM_RANGES: [u64; 3] = [12, 12, 60];
 
-/// An aimed fault waits for at most this many cycles, because one cycle may have fewer syncs than it lets pass.
+/// An aimed fault waits for at most this many cycles, because one cycle may have fewer syncs than it lets
+/// pass.
 const MAX_WAITING_CYCLES: u64 = 4;
 
-/// How threads may stall, as (`one_in`, `longest` in milliseconds). Stalls that are both frequent and long would stop all progress.
+/// How threads may stall, as (`one_in`, `longest` in milliseconds).
+/// Stalls that are both frequent and long would stop all progress.
 const STALL_PACES: [(u32, u64); 5] = [(3, 2), (3, 20), (10, 20), (100, 20), (30, 200)];
 
 /// The mean durations of slow syncs, in milliseconds.

@@ -109,7 +109,8 @@ impl FaultGroup {
         }
     }
 
-    /// Returns whether faults of these groups can do what one of this group does. A crash is a kill that may also lose writes.
+    /// Returns whether faults of these groups can do what one of this group does.
+    /// A crash is a kill that may also lose writes.
     pub fn is_covered_by(self, groups: &BTreeSet<FaultGroup>) -> bool {
         groups.contains(&self) || (self == FaultGroup::Kill && groups.contains(&FaultGroup::Crash))
     }

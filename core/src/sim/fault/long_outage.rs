@@ -10,7 +10,8 @@ use crate::base::time::{Span, Time};
 /// The least time for faults in which a long outage is drawn. It then outlasts the common timeout of 30 s.
 pub const MIN_LONG_OUTAGE_WINDOW: Span = Span::from_secs(50);
 
-/// Draws the outage of a run, or `None` if `window` is too short. Some load comes before it, and some after it.
+/// Draws the outage of a run, or `None` if `window` is too short.
+/// Some load comes before it, and some after it.
 pub(super) fn draw_long_outage(window: Span, members: &Members, stream: &mut Stream) -> Option<Fault> {
     use NemesisKind::{Kill, Partition, Pause};
     if window < MIN_LONG_OUTAGE_WINDOW {

@@ -1,7 +1,7 @@
 //! The nemesis: random faults that are drawn from the seed before the run.
 //!
-//! Each kind of fault has its own random stream, so removing one kind does not change the faults of other kinds. The exception is the profile
-//! "maelstrom", in which kills and suspensions share a schedule.
+//! Each kind of fault has its own random stream, so removing one kind does not change the faults of other
+//! kinds. The exception is the profile "maelstrom", in which kills and suspensions share a schedule.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,11 +22,13 @@ use crate::sim::network::{Latency, LinkOverride, Profile};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Nemesis {
-    /// The kinds of faults. Each kind begins and ends independently of the others. Only in the profile "maelstrom", "kill" and "suspend" share
-    /// one schedule, as in Maelstrom: each time, a random one of the two begins or ends.
+    /// The kinds of faults. Each kind begins and ends independently of the others. Only in the profile
+    /// "maelstrom", "kill" and "suspend" share one schedule, as in Maelstrom: each time, a random one of the
+    /// two begins or ends.
     pub kinds: Vec<NemesisKind>,
-    /// Mean time between two faults of a kind, and mean duration of a fault. Both are drawn uniformly from 0 to twice this value. For
-    /// "slow-sync", "stall" and the kinds that begin with "crash-" or "kill-", it is at most an eighth of the storm.
+    /// Mean time between two faults of a kind, and mean duration of a fault. Both are drawn uniformly from 0
+    /// to twice this value. For "slow-sync", "stall" and the kinds that begin with "crash-" or "kill-", it is
+    /// at most an eighth of the storm.
     #[serde(default = "default_interval")]
     pub interval: Span,
     /// Lengths of time for the kind "churn".
@@ -42,7 +44,8 @@ pub struct Nemesis {
     pub max_faults: Option<u32>,
 }
 
-/// How long nodes stay, and how long they are away. Both are drawn from a Weibull distribution with these means.
+/// How long nodes stay, and how long they are away.
+/// Both are drawn from a Weibull distribution with these means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Churn {
@@ -50,8 +53,8 @@ pub struct Churn {
     pub session: Span,
     /// Mean time for which it is away.
     pub absence: Span,
-    /// Shape of the distribution. 1 is exponential. With less than 1, most sessions are short and a few are very long, as measured in
-    /// peer-to-peer networks.
+    /// Shape of the distribution. 1 is exponential. With less than 1, most sessions are short and a few are
+    /// very long, as measured in peer-to-peer networks.
     pub shape: Rate,
 }
 
@@ -62,7 +65,8 @@ impl Default for Churn {
 }
 
 impl Churn {
-    /// Draws the absences of `node` until `end`, as crash faults with Weibull-distributed uptimes and downtimes.
+    /// Draws the absences of `node` until `end`, as crash faults with Weibull-distributed uptimes and
+    /// downtimes.
     fn draw(self, node: NodeId, end: Time, stream: &mut Stream) -> Vec<Fault> {
         let mut faults = Vec::new();
         let mut at = Time::ZERO + stream.weibull(self.session, self.shape);
@@ -101,16 +105,19 @@ pub enum NemesisKind {
     Slow,
     /// Some clocks are up to 5 s wrong, and run at half to twice the correct speed.
     Skew,
-    /// Some processes are killed, as by Maelstrom: one, fewer than a third, a minority, a majority, all, or a random number of them.
+    /// Some processes are killed, as by Maelstrom: one, fewer than a third, a minority, a majority, all, or a
+    /// random number of them.
     Kill,
     /// Some processes are stopped, as by Maelstrom's `pause`. The number of processes is drawn as for `kill`.
     Suspend,
-    /// Every node comes and goes by itself. It returns with its disk. The key `churn` has the lengths of time.
+    /// Every node comes and goes by itself. It returns with its disk.
+    /// The key `churn` has the lengths of time.
     Churn,
-    /// Some disks are slow, with a mean of 200 ms for a sync, or they fail. It affects only nodes that say when they sync.
+    /// Some disks are slow, with a mean of 200 ms for a sync, or they fail.
+    /// It affects only nodes that say when they sync.
     Disk,
-    /// Each seed picks some of the other kinds in the list, and draws how frequent and how long their faults are. If the list has no others, it
-    /// picks from partition, crash, pause, flaky and slow.
+    /// Each seed picks some of the other kinds in the list, and draws how frequent and how long their faults
+    /// are. If the list has no others, it picks from partition, crash, pause, flaky and slow.
     Swarm,
     /// All nodes crash at once, as in a power loss.
     CrashAll,
@@ -122,7 +129,8 @@ pub enum NemesisKind {
     KillInSync,
     /// The syncs of some or all nodes are slow, with a mean of 5 to 200 ms.
     SlowSync,
-    /// Threads of a traced program stall before some system calls, for up to 200 ms, while the others go on. This finds races.
+    /// Threads of a traced program stall before some system calls, for up to 200 ms, while the others go on.
+    /// This finds races.
     Stall,
     /// Threads stall, and some or all nodes crash while a thread is about to write.
     CrashInStall,
@@ -132,9 +140,10 @@ pub enum NemesisKind {
     PauseClients,
     /// A node runs one of the actions of the system file.
     Action,
-    /// Faults that respond to what the nodes do, such as a sync or a new leader. They come in bursts, and each waits until a write succeeds
-    /// again. `interval` is their unit of time: about three times as long as a failover. They are of the other kinds in the list, or else
-    /// partition, crash and pause. Together with "swarm", one in three seeds is left to that.
+    /// Faults that respond to what the nodes do, such as a sync or a new leader. They come in bursts, and
+    /// each waits until a write succeeds again. `interval` is their unit of time: about three times as long
+    /// as a failover. They are of the other kinds in the list, or else partition, crash and pause. Together
+    /// with "swarm", one in three seeds is left to that.
     Reactive,
     /// One TCP connection of a program is reset: at any time, when it opens, or when data is sent.
     Reset,
@@ -142,7 +151,8 @@ pub enum NemesisKind {
     Split,
     /// Some servers get SIGTERM, and SIGKILL if they still run after 10 s. Then they start again.
     Stop,
-    /// The wall clocks of some nodes step forward or back by 1 s to 9 hours, and later return to the right time.
+    /// The wall clocks of some nodes step forward or back by 1 s to 9 hours, and later return to the right
+    /// time.
     ClockStep,
     /// One client program is paused or cut off in the middle of a request, while the others go on.
     OneClient,
@@ -219,10 +229,12 @@ impl Nemesis {
 
     crate::former_name!(problem => validation_error(self: &Self) -> Option<(String, String)>);
 
-    /// Draws the faults of a run. Each kind has its own random stream, so removing a kind does not change the faults of other kinds.
+    /// Draws the faults of a run.
+    /// Each kind has its own random stream, so removing a kind does not change the faults of other kinds.
     ///
-    /// In the profile "maelstrom" the first partition begins at time 0, as in Maelstrom. The first kill and the first suspension begin 1 ns
-    /// later, because a process must have started before it can be killed. Kills and suspensions then share one schedule.
+    /// In the profile "maelstrom" the first partition begins at time 0, as in Maelstrom. The first kill and
+    /// the first suspension begin 1 ns later, because a process must have started before it can be killed.
+    /// Kills and suspensions then share one schedule.
     #[doc(hidden)]
     pub fn draw(&self, seed: u64, time_limit: Span, members: &Members, profile: Profile) -> Vec<Fault> {
         let window = Span::from_nanos(time_limit.as_nanos().saturating_sub(self.delay.as_nanos()));
@@ -290,8 +302,9 @@ impl Nemesis {
     }
 }
 
-/// Draws faults of two kinds on one schedule, like the generator for processes in Jepsen's `nemesis/combined.clj`.
-/// Each step picks a kind at random. If a fault of that kind is active, it ends; otherwise one begins.
+/// Draws faults of two kinds on one schedule, like the generator for processes in Jepsen's
+/// `nemesis/combined.clj`. Each step picks a kind at random. If a fault of that kind is active, it ends;
+/// otherwise one begins.
 fn draw_shared_schedule(
     kinds: [NemesisKind; 2],
     max_delay: Span,
@@ -320,7 +333,8 @@ fn draw_shared_schedule(
     faults
 }
 
-/// Draws the nodes whose processes are killed or stopped, like the node specs in Jepsen's `nemesis/combined.clj`.
+/// Draws the nodes whose processes are killed or stopped, like the node specs in Jepsen's
+/// `nemesis/combined.clj`.
 pub(super) fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
     let count = u64::from(members.id_count());
     let majority = count / 2 + 1;

@@ -17,8 +17,9 @@ use crate::sim::network::{Cut, NodeBits};
 pub enum Partition {
     /// Groups of nodes. A node in no group keeps all its links.
     Groups(Vec<Group>),
-    /// The nodes form a ring. Each node hears only its nearest neighbours, and if necessary the opposite node, so that with them it is a bare
-    /// majority. No two nodes hear the same majority. Of three nodes, each hears only the one before it.
+    /// The nodes form a ring. Each node hears only its nearest neighbours, and if necessary the opposite
+    /// node, so that with them it is a bare majority. No two nodes hear the same majority. Of three nodes,
+    /// each hears only the one before it.
     Ring {
         /// Order of the nodes on the ring.
         ring: NodeSet,
@@ -138,7 +139,8 @@ impl<'de> Deserialize<'de> for Partition {
     }
 }
 
-/// Draws a partition. Absent nodes are included, so removing a node from the cluster does not move other nodes to another group.
+/// Draws a partition.
+/// Absent nodes are included, so removing a node from the cluster does not move other nodes to another group.
 pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &mut Stream) -> Partition {
     let mut shuffled: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
     stream.shuffle(&mut shuffled);
@@ -168,8 +170,9 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
 }
 
 impl Fault {
-    /// Returns the fault with all random choices made. `ordinal` is the number of earlier faults with the same start time.
-    /// The draws are keyed by kind, start time and `ordinal`, so removing a fault that starts at another time does not change them.
+    /// Returns the fault with all random choices made. `ordinal` is the number of earlier faults with the
+    /// same start time. The draws are keyed by kind, start time and `ordinal`, so removing a fault that
+    /// starts at another time does not change them.
     pub fn resolve(&self, seed: u64, members: &Members, ordinal: u64) -> Fault {
         let FaultKind::Partition(Partition::Drawn(kind)) = &self.fault else { return self.clone() };
         let mut stream =
@@ -207,7 +210,8 @@ impl Fault {
                     positions[node.index()] = Some(len);
                     len += 1;
                 }
-                // A node needs floor(len / 2) peers for a majority, so it hears half that many on each side, rounded down.
+                // A node needs floor(len / 2) peers for a majority, so it hears half that many on each side,
+                // rounded down.
                 Some(Cut::Ring { place: positions, len, reach: len / 4 })
             }
             FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => {

@@ -1,6 +1,7 @@
 //! What the rest of the core needs to know about the faults that only the hosts of programs carry out.
 //!
-//! Other modules match them all with [`program_fault`], and ask this one. So a new kind needs no change there.
+//! Other modules match them all with [`program_fault`], and ask this one.
+//! So a new kind needs no change there.
 
 use super::machine::{ClockStep, Hosts};
 use super::table::KindRow;

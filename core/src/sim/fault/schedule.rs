@@ -12,7 +12,8 @@ pub struct FaultTransition {
     pub fault: usize,
 }
 
-/// What a fault does at a transition. `Begin` sorts before `End`, so a node stays down if one crash begins just as another ends.
+/// What a fault does at a transition.
+/// `Begin` sorts before `End`, so a node stays down if one crash begins just as another ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TransitionKind {
     Begin,
@@ -23,8 +24,8 @@ pub enum TransitionKind {
     End,
 }
 
-/// Returns the `Run` or `Stop` that follows `transition` in a [`Busy`](FaultKind::Busy) fault. `run_time` is the time from a `Run` to its
-/// `Stop`. In the simulator it is zero, and there is no `Stop`.
+/// Returns the `Run` or `Stop` that follows `transition` in a [`Busy`](FaultKind::Busy) fault.
+/// `run_time` is the time from a `Run` to its `Stop`. In the simulator it is zero, and there is no `Stop`.
 pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) -> Option<FaultTransition> {
     use TransitionKind::{Begin, End, Run, Stop};
     let FaultKind::Busy(busy) = &fault.fault else { return None };
@@ -36,7 +37,8 @@ pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) ->
     Some(FaultTransition { at: transition.at + delay, kind, fault: transition.fault })
 }
 
-/// Removes the pending `Stop` or `Run` transition of a [`Busy`](FaultKind::Busy) fault that ends. Returns whether its nodes are stopped.
+/// Removes the pending `Stop` or `Run` transition of a [`Busy`](FaultKind::Busy) fault that ends.
+/// Returns whether its nodes are stopped.
 pub fn cancel_next_pulse(transitions: &mut Vec<FaultTransition>, fault: usize) -> bool {
     let is_pulse = |transition: &FaultTransition| {
         transition.fault == fault && matches!(transition.kind, TransitionKind::Stop | TransitionKind::Run)
@@ -53,7 +55,8 @@ pub fn insert_transition(transitions: &mut Vec<FaultTransition>, transition: Fau
     transitions.insert(index, transition);
 }
 
-/// Returns the starts and ends of all faults, sorted by time, the latest first. A fault that lasts for ever has no end.
+/// Returns the starts and ends of all faults, sorted by time, the latest first.
+/// A fault that lasts for ever has no end.
 pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTransition> {
     let mut transitions = Vec::with_capacity(2 * faults.len());
     for (fault, entry) in faults.iter().enumerate() {

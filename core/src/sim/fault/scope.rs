@@ -1,6 +1,7 @@
 //! Where random faults may happen: the nodes, the links, the clients and the actions of a cluster.
 //!
-//! Every strategy takes its targets from one scope, whether it draws its faults before the run or reacts during it. A scope knows no roles.
+//! Every strategy takes its targets from one scope, whether it draws its faults before the run or reacts
+//! during it. A scope knows no roles.
 
 use std::collections::BTreeSet;
 
@@ -154,7 +155,8 @@ impl FaultScope {
         }
     }
 
-    /// Draws the faults of a run that lasts `time_limit`. The nemesis chooses their kinds and times, as for a cluster of only these nodes.
+    /// Draws the faults of a run that lasts `time_limit`.
+    /// The nemesis chooses their kinds and times, as for a cluster of only these nodes.
     pub fn draw_faults(&self, nemesis: &Nemesis, seed: u64, time_limit: Span) -> Vec<Fault> {
         let members = Members::all(self.nodes.iter().count().max(1) as u32);
         let drawn = nemesis.draw(seed, time_limit, &members, Profile::Ideal);

@@ -1,6 +1,8 @@
-//! Stalls: a thread of a traced program waits before a system call, as if it had lost its processor, while the others go on.
+//! Stalls: a thread of a traced program waits before a system call, as if it had lost its processor, while
+//! the others go on.
 //!
-//! Without stalls a program handles each input until it is idle, so two requests never overlap and no race shows.
+//! Without stalls a program handles each input until it is idle, so two requests never overlap and no race
+//! shows.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -19,7 +21,8 @@ pub struct StallFault {
     #[serde(default = "default_one_in")]
     #[schemars(range(min = 1))]
     pub one_in: u32,
-    /// Maximum length of a stall, at least 1 ms. The shortest is a thousandth of it, and each doubling in between is equally likely.
+    /// Maximum length of a stall, at least 1 ms.
+    /// The shortest is a thousandth of it, and each doubling in between is equally likely.
     #[serde(default = "default_longest")]
     pub longest: Span,
 }

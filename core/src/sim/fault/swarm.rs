@@ -1,6 +1,8 @@
-//! Swarm testing: each seed draws its own kinds and rates of faults (Groce et al., "Swarm Testing", ISSTA 2012).
+//! Swarm testing: each seed draws its own kinds and rates of faults (Groce et al., "Swarm Testing", ISSTA
+//! 2012).
 //!
-//! One bug needs two short crashes within an election, another a long partition without any crash. No fixed mixture makes both likely.
+//! One bug needs two short crashes within an election, another a long partition without any crash.
+//! No fixed mixture makes both likely.
 
 use super::long_outage::{MIN_LONG_OUTAGE_WINDOW, draw_long_outage};
 use super::nemesis::{draw_kind, draw_targets};
@@ -17,16 +19,19 @@ use crate::sim::reactive::rules::Effect;
 /// Number of the default kinds that a scenario draws by itself, which does not know what its nodes are.
 const BASIC_KIND_COUNT: usize = 5;
 
-/// Approximate maximum number of faults of one kind in a run, unless the scenario sets `max_faults`. It is enforced through a lower bound on the mean gap between faults.
+/// Approximate maximum number of faults of one kind in a run, unless the scenario sets `max_faults`.
+/// It is enforced through a lower bound on the mean gap between faults.
 const MAX_FAULTS_OF_A_KIND: u32 = 512;
 
 /// With the kinds "reactive" and "swarm", one in this many seeds is left to the swarm.
 const SWARM_SHARE: u64 = 3;
 
-/// Half of the stops follow the one before within about this time, because a server that still starts is least prepared for a signal.
+/// Half of the stops follow the one before within about this time, because a server that still starts is
+/// least prepared for a signal.
 const STARTUP_TIME: Span = Span::from_millis(128);
 
-/// Returns how long there are faults. The last quarter of the storm has none, so that clients get responses that reveal the damage.
+/// Returns how long there are faults.
+/// The last quarter of the storm has none, so that clients get responses that reveal the damage.
 fn to_fault_window(storm_length: Span) -> Span {
     Span::from_nanos(storm_length.as_nanos() / 4 * 3)
 }
@@ -60,9 +65,11 @@ impl Nemesis {
         effects.into_iter().collect()
     }
 
-    /// Draws the faults that accompany reactive ones. A third of the seeds have a swarm of the kinds that no rule stands for.
+    /// Draws the faults that accompany reactive ones.
+    /// A third of the seeds have a swarm of the kinds that no rule stands for.
     ///
-    /// Independently, two thirds have about one to eight actions in each unit. They give the rules their cues, and many failures need several in a row.
+    /// Independently, two thirds have about one to eight actions in each unit.
+    /// They give the rules their cues, and many failures need several in a row.
     pub(super) fn draw_background(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
         let (mut kinds, stream) = (self.kinds_to_mix(), &mut Key::new(seed, "backdrop").stream());
         let has_swarm = stream.below(3) == 0;
@@ -112,7 +119,8 @@ impl Nemesis {
         faults
     }
 
-    /// Draws the faults of one kind within `fault_window`. Their mean gap and mean duration are drawn first, on a logarithmic scale.
+    /// Draws the faults of one kind within `fault_window`.
+    /// Their mean gap and mean duration are drawn first, on a logarithmic scale.
     fn draw_series(
         &self,
         kind: NemesisKind,
@@ -134,7 +142,8 @@ impl Nemesis {
         let max_faults = u64::from(self.max_faults.unwrap_or(MAX_FAULTS_OF_A_KIND));
         let shortest_gap = (fault_window.as_nanos() / max_faults).clamp(1, longest_gap);
         let max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
-        // Crashes may be more frequent and shorter than other faults: even a short crash loses state, but a short partition does little.
+        // Crashes may be more frequent and shorter than other faults: even a short crash loses state, but a
+        // short partition does little.
         let is_crash =
             matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe | NemesisKind::Stop);
         let halvings = stream.below(1 + if is_crash { max_halvings } else { max_halvings / 2 });

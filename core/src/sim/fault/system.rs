@@ -1,4 +1,5 @@
-//! The faults that only systems with client programs have. The simulator records their times, and the hosts of the clients carry them out.
+//! The faults that only systems with client programs have.
+//! The simulator records their times, and the hosts of the clients carry them out.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,8 @@ pub struct Action {
     pub nodes: NodeSet,
 }
 
-/// A cut between some nodes and all client programs. Its packets arrive when it ends, as TCP would repeat them.
+/// A cut between some nodes and all client programs.
+/// Its packets arrive when it ends, as TCP would repeat them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -54,7 +56,8 @@ pub struct OneClient {
     /// The number of the client, such as 2 for c2. Without this key, it may be any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client: Option<u32>,
-    /// The input before which the fault hits, counted from 1 over the requests, packets and timers of busy clients.
+    /// The input before which the fault hits, counted from 1 over the requests, packets and timers of busy
+    /// clients.
     #[serde(default = "default_nth", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,

@@ -1,4 +1,5 @@
-//! The table of faults: one row for each kind of the nemesis, with the facts that other modules need about it.
+//! The table of faults: one row for each kind of the nemesis, with the facts that other modules need about
+//! it.
 //!
 //! How a fault is drawn, carried out and put into words is not here.
 
@@ -37,7 +38,8 @@ pub struct KindRow {
     pub timing: FaultTiming,
     /// The kinds whose faults it contains. To exclude one of those also excludes this one.
     pub contains: &'static [NemesisKind],
-    /// Whether a script can aim it at a step. Others wait for a moment of their own, or accompany a whole period.
+    /// Whether a script can aim it at a step.
+    /// Others wait for a moment of their own, or accompany a whole period.
     pub can_follow_step: bool,
 }
 

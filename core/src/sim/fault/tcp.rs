@@ -1,5 +1,5 @@
-//! The faults of TCP connections: resets, silent drops, and data that arrives in parts. The simulator records their times, and
-//! the sockets of the programs carry them out.
+//! The faults of TCP connections: resets, silent drops, and data that arrives in parts.
+//! The simulator records their times, and the sockets of the programs carry them out.
 
 pub use rumormill_node::internal::ResetMoment;
 use schemars::JsonSchema;
@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Stream;
 
-/// The TCP connections that a fault may hit. Without `peers` and `clients`, these are all that the nodes have with other hosts.
+/// The TCP connections that a fault may hit.
+/// Without `peers` and `clients`, these are all that the nodes have with other hosts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -21,7 +22,8 @@ pub struct TcpFault {
     /// Whether client programs are at the other end.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub clients: bool,
-    /// What a reset or a silent drop waits for. Without this key, it hits a connection as soon as there is one.
+    /// What a reset or a silent drop waits for.
+    /// Without this key, it hits a connection as soon as there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on: Option<ResetMoment>,
 }

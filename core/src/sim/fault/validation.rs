@@ -15,7 +15,8 @@ const MAX_GRACE: Span = Span::from_secs(30);
 type Validation = Result<(), (String, String)>;
 
 impl Fault {
-    /// Checks the fault for a cluster. If it is invalid, returns the key's path, such as "fault.cut.from", and a description.
+    /// Checks the fault for a cluster.
+    /// If it is invalid, returns the key's path, such as "fault.cut.from", and a description.
     pub fn validation_error(&self, members: &Members) -> Option<(String, String)> {
         self.validate(members).err()
     }

@@ -26,13 +26,16 @@ impl NodeBits {
 /// The links that a fault cuts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cut {
-    /// All links between different groups. Holds the group index of each node; a node with `None` keeps its links.
+    /// All links between different groups.
+    /// Holds the group index of each node; a node with `None` keeps its links.
     Groups(Vec<Option<u32>>),
     /// All links from the first set of nodes to the second set, in one direction.
     OneWay(NodeBits, NodeBits),
-    /// All links between nodes that are more than `reach` steps apart on a ring of `len` nodes. `place` has each node's position.
+    /// All links between nodes that are more than `reach` steps apart on a ring of `len` nodes.
+    /// `place` has each node's position.
     ///
-    /// If that leaves each node short of a majority, it also hears the opposite node. Of three nodes, it hears the one before it instead.
+    /// If that leaves each node short of a majority, it also hears the opposite node.
+    /// Of three nodes, it hears the one before it instead.
     Ring { place: Vec<Option<u32>>, len: u32, reach: u32 },
 }
 

@@ -28,19 +28,21 @@ pub enum Order {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Profile {
-    /// Each message arrives when it is due, and is dropped if its link is cut at that time. Clients send requests at random times that are
-    /// drawn from the seed, however many of them still wait for responses.
+    /// Each message arrives when it is due, and is dropped if its link is cut at that time. Clients send
+    /// requests at random times that are drawn from the seed, however many of them still wait for responses.
     #[default]
     Ideal,
-    /// As in Maelstrom, each node receives one message at a time: its deliverer takes a message from the queue, holds it until it is due,
-    /// and only then takes the next. Requests of clients wait in the same queue. A message is dropped if its link is cut when the deliverer
-    /// takes it. Latencies are whole milliseconds, and each message takes some microseconds more. A client sends its next request only
+    /// As in Maelstrom, each node receives one message at a time: its deliverer takes a message from the
+    /// queue, holds it until it is due, and only then takes the next. Requests of clients wait in the same
+    /// queue. A message is dropped if its link is cut when the deliverer takes it. Latencies are whole
+    /// milliseconds, and each message takes some microseconds more. A client sends its next request only
     /// after its last one has ended.
     Maelstrom,
 }
 
 impl Profile {
-    /// Rounds a latency down to whole milliseconds in the Maelstrom profile, and leaves it unchanged otherwise.
+    /// Rounds a latency down to whole milliseconds in the Maelstrom profile, and leaves it unchanged
+    /// otherwise.
     #[inline]
     pub(super) fn quantize(self, latency: Span) -> Span {
         match self {
@@ -54,11 +56,12 @@ impl Profile {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LinkOverride {
-    /// Two groups of nodes. The change applies to the links between them, in both directions. Write either this or `from` and `to`.
+    /// Two groups of nodes. The change applies to the links between them, in both directions.
+    /// Write either this or `from` and `to`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub between: Option<[NodeSet; 2]>,
-    /// The senders. Without this key, all nodes. The links are one-way, from these nodes to those in `to`. "rest" means all nodes that `to` does
-    /// not name.
+    /// The senders. Without this key, all nodes. The links are one-way, from these nodes to those in `to`.
+    /// "rest" means all nodes that `to` does not name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema_with_rest")]
     pub from: Option<NodeSet>,
@@ -72,7 +75,8 @@ pub struct LinkOverride {
     /// Probability that a message is lost on these links. Without this key, the probability does not change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub loss: Option<Chance>,
-    /// Probability that a message arrives twice on these links. Without this key, the probability does not change.
+    /// Probability that a message arrives twice on these links.
+    /// Without this key, the probability does not change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duplicate: Option<Chance>,
 }
@@ -83,8 +87,8 @@ pub struct LinkOverride {
 pub struct NetworkConfig {
     /// Latency of messages between nodes.
     pub latency: Latency,
-    /// A latency that each pair of nodes keeps for the whole run, in both directions. It is drawn from the seed, and added to the latency of each
-    /// message.
+    /// A latency that each pair of nodes keeps for the whole run, in both directions.
+    /// It is drawn from the seed, and added to the latency of each message.
     #[serde(skip_serializing_if = "Latency::is_zero")]
     pub pair_latency: Latency,
     /// Latency of requests and responses between clients and nodes.
@@ -100,7 +104,8 @@ pub struct NetworkConfig {
     /// Limits of how much nodes and regions can send. Without this key, there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bandwidth: Option<Bandwidth>,
-    /// Maximum size of a message between nodes, such as "10MB". Longer messages are dropped. Without this key, there is no limit.
+    /// Maximum size of a message between nodes, such as "10MB". Longer messages are dropped.
+    /// Without this key, there is no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub longest: Option<ByteSize>,
     /// The bandwidth of each node, indexed by node, if nodes differ. The scenario has it in `groups`.

@@ -4,12 +4,14 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 
-/// The latencies of pairs of nodes, in both directions. A lookup takes constant time, whereas each link override is tried in turn.
+/// The latencies of pairs of nodes, in both directions.
+/// A lookup takes constant time, whereas each link override is tried in turn.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EdgeLatencies(IndexMap<(NodeId, NodeId), Span>);
 
 impl EdgeLatencies {
-    /// Builds the table. If a pair is listed twice, the later latency applies. Returns `None` if there is no pair.
+    /// Builds the table. If a pair is listed twice, the later latency applies.
+    /// Returns `None` if there is no pair.
     pub(crate) fn new(latencies: impl Iterator<Item = ([NodeId; 2], Span)>) -> Option<EdgeLatencies> {
         let table: IndexMap<_, _> = latencies.map(|([a, b], span)| ((a.min(b), a.max(b)), span)).collect();
         (!table.is_empty()).then_some(EdgeLatencies(table))

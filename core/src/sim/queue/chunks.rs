@@ -1,7 +1,8 @@
-//! An arena of unrolled linked lists: each list is a chain of fixed-size chunks in one vector, and freed chunks are reused.
+//! An arena of unrolled linked lists: each list is a chain of fixed-size chunks in one vector, and freed
+//! chunks are reused.
 //!
-//! A slot of the event queue holds between zero and thousands of events. A vector for each slot would allocate often and would scatter the
-//! events over the memory.
+//! A slot of the event queue holds between zero and thousands of events.
+//! A vector for each slot would allocate often and would scatter the events over the memory.
 
 use std::ops::{Index, Range};
 use std::slice::SliceIndex;
@@ -80,8 +81,8 @@ impl<T: Copy> Chunks<T> {
         chain.last = chunk;
     }
 
-    /// Removes the first chunk from a chain, and returns the index range of its items. The items stay valid until
-    /// [`free_chain`](Chunks::free_chain).
+    /// Removes the first chunk from a chain, and returns the index range of its items.
+    /// The items stay valid until [`free_chain`](Chunks::free_chain).
     #[inline]
     pub(super) fn pop_chunk(&self, chain: &mut ChunkChain) -> Option<Range<usize>> {
         if chain.len == 0 {

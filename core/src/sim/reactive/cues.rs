@@ -1,5 +1,5 @@
-//! Finds the moments of a run at which a fault is most likely to matter. It sees only what any server shows: who sends how much to whom,
-//! syncs, changes of files, starts, and the responses that clients get.
+//! Finds the moments of a run at which a fault is most likely to matter. It sees only what any server shows:
+//! who sends how much to whom, syncs, changes of files, starts, and the responses that clients get.
 
 use super::busiest::BusiestFinder;
 use crate::base::hash::IndexMap;
@@ -65,7 +65,8 @@ pub struct CueFinder {
 }
 
 impl CueFinder {
-    /// `id_count` is the number of ids of the cluster. `first` counts as the busiest node until there are messages.
+    /// `id_count` is the number of ids of the cluster.
+    /// `first` counts as the busiest node until there are messages.
     pub fn new(id_count: u32, first: NodeId) -> CueFinder {
         CueFinder {
             peer_count: id_count.saturating_sub(1).max(1) as usize,

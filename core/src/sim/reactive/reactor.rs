@@ -1,7 +1,8 @@
 //! Runs rules in rounds: a burst of faults, their end, and a wait until a write succeeds again.
 //!
-//! A burst is a storm or a chain. In a storm a few rules fire over and over, which finds failures that need many faults. In a chain each
-//! rule fires once, after the one before, so a run tries many more rules on a healthy cluster, with few restarts.
+//! A burst is a storm or a chain. In a storm a few rules fire over and over, which finds failures that need
+//! many faults. In a chain each rule fires once, after the one before, so a run tries many more rules on a
+//! healthy cluster, with few restarts.
 //!
 //! A cluster that does not get there has no further faults, so the check of recovery finds it as it was.
 
@@ -82,7 +83,8 @@ struct RuleState {
 }
 
 impl Reactor {
-    /// Returns `None` if the nemesis does not react with this seed. Without a `scope`, all nodes and links may have faults.
+    /// Returns `None` if the nemesis does not react with this seed.
+    /// Without a `scope`, all nodes and links may have faults.
     pub fn new<N: Node>(
         nemesis: Option<&Nemesis>,
         setup: &Setup<N>,
@@ -230,7 +232,8 @@ impl Reactor {
 
             let limit = if burst.turn.is_some() { self.end } else { burst.end };
             let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
-            // The hosts of programs learn the end of these faults when they begin, so no later fault may end them.
+            // The hosts of programs learn the end of these faults when they begin, so no later fault may end
+            // them.
             rule.moves &= !matches!(fault, FaultKind::CutClients(_) | program_fault!());
             let index = schedule.add_reaction(Fault { at: now, lasts: Some(lasts), fault });
             if let Some((earlier, _)) = latest.replace((index, now + lasts)) {
@@ -259,7 +262,8 @@ impl Reactor {
         }
     }
 
-    /// Draws two to four rules. The first follows the clock, so that something happens that the others can respond to.
+    /// Draws two to four rules.
+    /// The first follows the clock, so that something happens that the others can respond to.
     fn draw_storm(&mut self, now: Time) -> Burst {
         use CueKind::{Clock, NewBusiest, RareMessage, Restart, Success, Sync};
         let cues: &[CueKind] = if self.members.len() > 1 {
@@ -287,7 +291,8 @@ impl Reactor {
         }
     }
 
-    /// Draws one to four rules. Most failures need at most three events, and one of them at a bad moment (Yuan et al., OSDI 2014).
+    /// Draws one to four rules.
+    /// Most failures need at most three events, and one of them at a bad moment (Yuan et al., OSDI 2014).
     fn draw_chain(&mut self, now: Time) -> Burst {
         use CueKind::{NewBusiest, Restart};
         let (stream, mut rules) = (&mut self.stream, Vec::<RuleState>::new());

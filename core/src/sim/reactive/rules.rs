@@ -1,4 +1,5 @@
-//! A rule says: at this cue, with this chance, after this delay, do this to that node for so long. All times are shares of one unit.
+//! A rule says: at this cue, with this chance, after this delay, do this to that node for so long.
+//! All times are shares of one unit.
 
 use super::cues::{Cue, CueKind};
 use crate::base::id::{NodeId, NodeSet};
@@ -85,7 +86,8 @@ pub(super) struct Rule {
     cut: CutKind,
 }
 
-/// Draws a time from `unit >> max_halvings` to `unit >> min_halvings`, about uniformly on a logarithmic scale.
+/// Draws a time from `unit >> max_halvings` to `unit >> min_halvings`, about uniformly on a logarithmic
+/// scale.
 pub(in crate::sim) fn draw_share(
     unit: Span,
     min_halvings: u64,
@@ -114,7 +116,8 @@ impl Rule {
             CueKind::RareFileChange => 1 << stream.below(3),
         };
         let has_delay = stream.below(2) == 0;
-        // Even the shortest outage loses what was not synced, and the node is back before the others have moved on.
+        // Even the shortest outage loses what was not synced, and the node is back before the others have
+        // moved on.
         let is_quick = effect.is_outage() && stream.below(2) == 0;
         let takes_all = effect.is_outage() && stream.below(4) == 0;
         let may_move = matches!(cue, CueKind::Clock | CueKind::NewBusiest | CueKind::Success);
@@ -138,7 +141,8 @@ impl Rule {
         }
     }
 
-    /// Draws a rule that fires once. It cannot move, so its delay and its duration matter more than those of [`draw`](Rule::draw).
+    /// Draws a rule that fires once.
+    /// It cannot move, so its delay and its duration matter more than those of [`draw`](Rule::draw).
     pub(super) fn draw_step(
         cue: CueKind,
         effects: &[Effect],

@@ -1,7 +1,8 @@
-//! Draws chains: a fault, and then up to three more at the steps that it brings about, such as a vote or a restart.
+//! Draws chains: a fault, and then up to three more at the steps that it brings about, such as a vote or a
+//! restart.
 //!
-//! Most failures need at most three faults, and one of them at a bad moment (Yuan et al., OSDI 2014). A chain names
-//! no step, because most of those after a fault are not known before the run.
+//! Most failures need at most three faults, and one of them at a bad moment (Yuan et al., OSDI 2014).
+//! A chain names no step, because most of those after a fault are not known before the run.
 
 use std::ops::Range;
 
@@ -34,8 +35,8 @@ pub struct Chains {
 }
 
 impl Chains {
-    /// Returns the scripts of a seed. If there are two, the faults of one meet those of the other, as when nodes
-    /// restart during a partition.
+    /// Returns the scripts of a seed.
+    /// If there are two, the faults of one meet those of the other, as when nodes restart during a partition.
     pub fn draw(self, seed: u64) -> Vec<Script> {
         let stream = &mut Key::new(seed, "chain").stream();
         let (outages, others): (Vec<Absence>, Vec<Absence>) =
@@ -99,7 +100,8 @@ impl Chains {
                 Target::Leader,
             ]),
         };
-        // Even the shortest outage loses what was not synced, and the node is back before the others have moved on.
+        // Even the shortest outage loses what was not synced, and the node is back before the others have
+        // moved on.
         let is_quick = absence.is_outage() && stream.below(2) == 0;
         let lasts = match is_quick {
             true => draw_share(self.unit, 5, 11, stream),

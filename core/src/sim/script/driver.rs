@@ -209,7 +209,8 @@ impl Stage {
         (!others.is_empty()).then(|| self.stream.pick_one(&others))
     }
 
-    /// Returns the faults of a line that hits this node at this time. There are none if the scope forbids them.
+    /// Returns the faults of a line that hits this node at this time.
+    /// There are none if the scope forbids them.
     pub(super) fn draw_faults(
         &mut self,
         line: &Line,

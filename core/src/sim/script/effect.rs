@@ -1,5 +1,5 @@
-//! What a line of a script does, and to which node. Only the run shows that node, so an effect becomes a fault when
-//! its line fires.
+//! What a line of a script does, and to which node.
+//! Only the run shows that node, so an effect becomes a fault when its line fires.
 
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Stream;
@@ -24,8 +24,8 @@ pub enum Effect {
         /// The number of client programs. With `None`, the pause hits the next busy one.
         client_count: Option<u32>,
     },
-    /// Cuts the power of the nodes that have not synced the write of the step, for a hundredth of the line's time.
-    /// Those that have synced it stay down for the whole time, because they would bring it back.
+    /// Cuts the power of the nodes that have not synced the write of the step, for a hundredth of the line's
+    /// time. Those that have synced it stay down for the whole time, because they would bring it back.
     PowerLoss,
 }
 

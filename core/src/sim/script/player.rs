@@ -13,8 +13,8 @@ use crate::sim::outcomes::describes_state;
 use crate::sim::step::{Step, StepEvent, TaskClass};
 use crate::workload::ReadOrWrite;
 
-/// Number of rounds that wait for their anchors side by side. With one, most requests would pass unused. With all,
-/// the steps of a heartbeat would keep the others waiting.
+/// Number of rounds that wait for their anchors side by side. With one, most requests would pass unused.
+/// With all, the steps of a heartbeat would keep the others waiting.
 const OPEN_ROUNDS: usize = 6;
 
 /// The number of steps that a restart or an action is assumed to have until one has run without a fault.

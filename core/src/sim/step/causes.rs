@@ -1,7 +1,7 @@
 //! Remembers to which task each recent instant of a node belongs.
 //!
-//! A message is seen only when it arrives, with the time at which it was sent. That time leads back to the input
-//! which its sender was handling.
+//! A message is seen only when it arrives, with the time at which it was sent.
+//! That time leads back to the input which its sender was handling.
 
 use std::collections::VecDeque;
 

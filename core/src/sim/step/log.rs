@@ -1,5 +1,5 @@
-//! The steps of a whole run. A run without faults shows the usual steps of each task, and a failing run shows the
-//! step that each of its faults has hit.
+//! The steps of a whole run. A run without faults shows the usual steps of each task, and a failing run shows
+//! the step that each of its faults has hit.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -41,8 +41,8 @@ impl StepLog<'_> {
     /// Returns the requests and the timers of a run without faults, whose load lasts for `load`.
     ///
     /// A request has the steps of its median success, because others may include a handshake or a heartbeat.
-    /// The timers of a program cannot be told apart, so they have their longest repetition. Those in the first
-    /// third of the load do not count, because they may belong to the start.
+    /// The timers of a program cannot be told apart, so they have their longest repetition. Those in the
+    /// first third of the load do not count, because they may belong to the start.
     pub fn list_usual_tasks(self, load: &Range<Time>) -> Vec<UsualTask> {
         let mut tasks: BTreeMap<&str, BTreeMap<u32, Vec<Step>>> = BTreeMap::new();
         for step in self.steps {
@@ -91,8 +91,8 @@ impl StepLog<'_> {
         faults.iter().filter(is_alone).filter_map(|fault| self.find_anchor(fault)).collect()
     }
 
-    /// A script fires its fault right after any step. A fault at a random time can depend only on what its own
-    /// nodes did, and the heartbeat that happens to precede it would say nothing.
+    /// A script fires its fault right after any step. A fault at a random time can depend only on what its
+    /// own nodes did, and the heartbeat that happens to precede it would say nothing.
     fn find_anchor(self, fault: &Fault) -> Option<AnchoredFault> {
         let is_complete = self.steps.len() < MAX_KEPT_STEPS || self.steps.last()?.at >= fault.at;
         if !KindRow::of_fault(&fault.fault).can_follow_step

@@ -1,7 +1,7 @@
 //! Notices writes that are acknowledged although no sync has covered them.
 //!
-//! Such a window may last a millisecond, so a crash at a random time rarely hits it. This only aims a fault; the
-//! checks say whether anything is lost.
+//! Such a window may last a millisecond, so a crash at a random time rarely hits it.
+//! This only aims a fault; the checks say whether anything is lost.
 
 use std::collections::VecDeque;
 
@@ -52,8 +52,8 @@ impl SyncWatch {
         }
     }
 
-    /// Returns the users of disks since a time, if what they have written is at risk. `roles` has the nodes of
-    /// each role.
+    /// Returns the users of disks since a time, if what they have written is at risk.
+    /// `roles` has the nodes of each role.
     ///
     /// It is safe if at least half of the users of some role have synced. The rest are then slow replicas, or
     /// only write logs.

@@ -1,4 +1,5 @@
-//! A Mermaid sequence diagram: the messages between nodes and clients in order of time. The arrow of a dropped message ends in a cross.
+//! A Mermaid sequence diagram: the messages between nodes and clients in order of time.
+//! The arrow of a dropped message ends in a cross.
 
 use std::collections::VecDeque;
 use std::fmt::Write as _;
@@ -16,7 +17,8 @@ use crate::watch::descriptions::{
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
 const MAX_LABEL_CHARS: usize = 48;
-/// Maximum number of log lines and other annotations in a diagram, in addition to its events. The last ones are kept.
+/// Maximum number of log lines and other annotations in a diagram, in addition to its events.
+/// The last ones are kept.
 const MAX_LOG_LINES: usize = 100;
 const MAX_LOG_CHARS: usize = 80;
 

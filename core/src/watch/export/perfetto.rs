@@ -1,6 +1,8 @@
-//! Trace events for Perfetto and Chrome: a track for each node, client and fault, and messages as arrows between the tracks of nodes.
+//! Trace events for Perfetto and Chrome: a track for each node, client and fault, and messages as arrows
+//! between the tracks of nodes.
 //!
-//! The format is Chrome's "Trace Event Format" in its JSON object form, which Perfetto reads, too. Timestamps are in microseconds.
+//! The format is Chrome's "Trace Event Format" in its JSON object form, which Perfetto reads, too.
+//! Timestamps are in microseconds.
 
 use std::fmt::Write as _;
 use std::ops::Range;
@@ -34,10 +36,12 @@ const FAULTS: u32 = 3;
 const GROUPS: [(u32, &str, &str); 3] =
     [(NODES, "nodes", "n"), (CLIENTS, "clients", "c"), (FAULTS, "faults", "fault ")];
 
-/// A row of the timeline, as (group, index in the group). The format calls these the process id and the thread id.
+/// A row of the timeline, as (group, index in the group).
+/// The format calls these the process id and the thread id.
 type Track = (u32, u64);
 
-/// Converts events to slices, the bars on a track. A slice is written when it ends, so the encoder remembers the open ones.
+/// Converts events to slices, the bars on a track.
+/// A slice is written when it ends, so the encoder remembers the open ones.
 #[derive(Debug, Default)]
 pub(super) struct PerfettoEncoder {
     /// JSON lines that are not yet passed to the output.
@@ -78,7 +82,8 @@ fn node_track(node: NodeId) -> Track {
 }
 
 impl PerfettoEncoder {
-    /// Encodes an event as JSON lines. Returns "" for an event that only opens a slice, because slices are written when they end.
+    /// Encodes an event as JSON lines.
+    /// Returns "" for an event that only opens a slice, because slices are written when they end.
     pub(super) fn encode(&mut self, now: Time, event: &TraceEvent<'_>) -> String {
         self.last_time = self.last_time.max(now);
         match *event {
@@ -94,7 +99,8 @@ impl PerfettoEncoder {
                 self.end_pause(now, node);
             }
             TraceEvent::Start(node, _) => {
-                // Slices of one track must nest. So a pause that began during the downtime and outlasts it becomes two slices.
+                // Slices of one track must nest.
+                // So a pause that began during the downtime and outlasts it becomes two slices.
                 if self.paused_since.contains_key(&node) {
                     self.end_pause(now, node);
                     self.paused_since.insert(node, now);
@@ -190,7 +196,8 @@ impl PerfettoEncoder {
         _ = writeln!(self.lines, "{event},");
     }
 
-    /// Adds the metadata events (phase "M") that name and sort a group or a track. `scope` is "process" for a group, and "thread" for a track.
+    /// Adds the metadata events (phase "M") that name and sort a group or a track.
+    /// `scope` is "process" for a group, and "thread" for a track.
     fn add_metadata(&mut self, (pid, tid): Track, scope: &str, name: &str, sort_index: u64) {
         for (key, value) in [("name", json!(name)), ("sort_index", json!(sort_index))] {
             let (name, args) = (format!("{scope}_{key}"), json!({ key: value }));
@@ -211,7 +218,8 @@ impl PerfettoEncoder {
         self.add_slice(node_track(node), name, time..time, json!({}));
     }
 
-    /// Adds a slice of minimal duration that shows a payload. `name` maps the payload's `type` to the name of the slice.
+    /// Adds a slice of minimal duration that shows a payload.
+    /// `name` maps the payload's `type` to the name of the slice.
     fn add_body(&mut self, time: Time, node: NodeId, payload: &dyn Payload, name: &dyn Fn(&str) -> String) {
         let body = payload.body();
         self.add_slice(node_track(node), &name(&body_type(&body)), time..time, json!({ "body": body }));

@@ -1,7 +1,8 @@
 //! Finds the traced values in responses to reads.
 //!
-//! The plain version searches each response for each value, which is quadratic in the length of the run. But the lists that a node returns
-//! share their beginning in memory, so only what was added since its previous read is searched.
+//! The plain version searches each response for each value, which is quadratic in the length of the run. But
+//! the lists that a node returns share their beginning in memory, so only what was added since its previous
+//! read is searched.
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;

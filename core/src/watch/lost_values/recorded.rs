@@ -86,7 +86,8 @@ impl ValueHistory<'_> {
 
     /// Records a crash or a wipe of `node`. Other changes do not affect the value.
     fn apply_lifecycle_change(&mut self, recording: &Recording, time: Time, node: NodeId, change: Lifecycle) {
-        // Real-time runs also record a `crash` as `IsWiped`, although no files are deleted. So check for an actual wipe fault.
+        // Real-time runs also record a `crash` as `IsWiped`, although no files are deleted.
+        // So check for an actual wipe fault.
         let is_wipe = |period: &RecordedFault| match &period.fault.fault {
             FaultKind::Wipe(nodes) => period.from == time && nodes.contains(node),
             _ => false,

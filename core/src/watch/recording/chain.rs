@@ -1,16 +1,19 @@
 //! Detects real processes that send messages endlessly because each message triggers another one.
 //!
-//! The recording does not show why a process sends a message. But a reply follows its cause at once, while timers fire independently of
-//! incoming messages. So a message counts as caused by the messages that its sender received just before. If there are several, the
-//! shortest chain counts, so that messages triggered by a timer are not mistaken for a long chain.
+//! The recording does not show why a process sends a message. But a reply follows its cause at once, while
+//! timers fire independently of incoming messages. So a message counts as caused by the messages that its
+//! sender received just before. If there are several, the shortest chain counts, so that messages triggered
+//! by a timer are not mistaken for a long chain.
 
 use super::Recording;
 use crate::base::time::{Span, Time};
 
-/// A message counts as a reply if it follows an incoming one by less than the node's mean gap between arrivals, divided by this.
+/// A message counts as a reply if it follows an incoming one by less than the node's mean gap between
+/// arrivals, divided by this.
 const REPLY_GAP_DIVISOR: u64 = 4;
 
-/// Returns whether a causal chain of messages after `since` is too long to be explained by each node forwarding once.
+/// Returns whether a causal chain of messages after `since` is too long to be explained by each node
+/// forwarding once.
 pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) -> bool {
     let messages = &recording.messages;
     let max_length = 2 * node_count + 20;

@@ -9,7 +9,8 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// Number of stored claims above which redundant ones are discarded. A protocol that resends its whole state produces millions.
+/// Number of stored claims above which redundant ones are discarded.
+/// A protocol that resends its whole state produces millions.
 pub(super) const MAX_CLAIMS: usize = 1 << 20;
 
 /// Evidence from one message, request or read about whether a node has a value.

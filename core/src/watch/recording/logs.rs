@@ -20,7 +20,8 @@ pub struct RecordedLine {
     pub node: NodeId,
     /// The text, truncated.
     pub text: Box<str>,
-    /// Number of entries of [`Recording::messages`](super::Recording::messages) before the line. It orders the events of one instant.
+    /// Number of entries of [`Recording::messages`](super::Recording::messages) before the line.
+    /// It orders the events of one instant.
     pub messages_before: u32,
 }
 
@@ -28,7 +29,8 @@ pub struct RecordedLine {
 #[derive(Debug, Default)]
 pub(super) struct LastLogLines {
     recent: VecDeque<RecordedLine>,
-    /// Each node's last line before `recent`, with its number. So a node that logs much does not hide the state of the others.
+    /// Each node's last line before `recent`, with its number.
+    /// So a node that logs much does not hide the state of the others.
     earlier: BTreeMap<NodeId, (u64, RecordedLine)>,
     count: u64,
 }

@@ -1,4 +1,5 @@
-//! The times at which values reached nodes, derived from a recording. Judges need this for external programs, which do not report them.
+//! The times at which values reached nodes, derived from a recording.
+//! Judges need this for external programs, which do not report them.
 
 use std::ops::Range;
 
@@ -10,19 +11,22 @@ use crate::base::value::Value;
 use crate::workload::EventCollector;
 use crate::workload::time_to_all::Idle;
 
-/// The times at which nodes received values, and at which nodes were available again after a fault. Both are in order of time.
+/// The times at which nodes received values, and at which nodes were available again after a fault.
+/// Both are in order of time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Observations {
     values: Vec<Value>,
     /// The time, the node, and the index of the value in `values`.
     arrivals: Vec<(Time, NodeId, u32)>,
     recoveries: Vec<(Time, NodeId)>,
-    /// Number of messages sent after the last arrival. `None` if all arrivals were seen only in reads, which do not show their true times.
+    /// Number of messages sent after the last arrival.
+    /// `None` if all arrivals were seen only in reads, which do not show their true times.
     idle_messages: Option<u64>,
 }
 
 impl Observations {
-    /// Derives the observations from a recording. There are no arrivals if the nodes reported their values themselves, through events.
+    /// Derives the observations from a recording.
+    /// There are no arrivals if the nodes reported their values themselves, through events.
     pub fn from_recording(recording: &Recording) -> Observations {
         // A paused process reads a message only after its pause.
         let pauses = find_pauses(recording);

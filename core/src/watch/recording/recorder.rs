@@ -35,12 +35,13 @@ enum CurrentInput {
     Other,
 }
 
-/// The first this many messages are always scanned, to learn which JSON paths hold values. Later ones are scanned only if needed.
+/// The first this many messages are always scanned, to learn which JSON paths hold values.
+/// Later ones are scanned only if needed.
 const LEARNING_MESSAGES: usize = 2_000;
 /// Maximum number of different texts of events. Further events are described only by their types.
 const MAX_EVENT_TEXTS: usize = 10_000;
-/// Maximum number of timer firings recorded for a page, which uses them only to compress the times of messages.
-/// Formatting the names of millions of timers would take a tenth of the run time.
+/// Maximum number of timer firings recorded for a page, which uses them only to compress the times of
+/// messages. Formatting the names of millions of timers would take a tenth of the run time.
 const MAX_TIMERS: usize = 100_000;
 
 /// An observer that records a run.
@@ -51,21 +52,26 @@ pub struct Recorder {
     operation_indices: IndexMap<usize, usize>,
     values: ValueTable,
     paths: ValuePaths,
-    /// Hints that a node has or lacks a value. They are evaluated at the end, once it is known which JSON paths hold values.
+    /// Hints that a node has or lacks a value.
+    /// They are evaluated at the end, once it is known which JSON paths hold values.
     claims: Vec<Claim>,
-    /// Which values each node was seen to have, in messages and reads. Used if the nodes do not report their values.
+    /// Which values each node was seen to have, in messages and reads.
+    /// Used if the nodes do not report their values.
     sightings: Sightings,
     /// The last successful read of each node: when it was sent, and which values it returned.
     last_reads: IndexMap<NodeId, (Time, ValueMatches)>,
-    /// Whether the nodes report their values in events (`Announced`), or the values are inferred (`Observed`).
+    /// Whether the nodes report their values in events (`Announced`), or the values are inferred
+    /// (`Observed`).
     basis: Basis,
-    /// The node that received the latest input, and that input. Events that the node emits are attributed to it.
+    /// The node that received the latest input, and that input.
+    /// Events that the node emits are attributed to it.
     current_input: (NodeId, CurrentInput),
     /// The times at which values were acknowledged, in ascending order.
     ack_times: Vec<Time>,
     /// The time window in which message bodies are kept.
     window: Window,
-    /// The index in [`Recording::kinds`] of each message type. Comparing the names' pointers is faster than hashing them.
+    /// The index in [`Recording::kinds`] of each message type.
+    /// Comparing the names' pointers is faster than hashing them.
     kind_cache: Vec<(&'static str, u16)>,
     /// Reusable buffer for formatting timer names.
     timer_name: String,
@@ -104,7 +110,8 @@ impl Recorder {
         }
     }
 
-    /// Like [`new`](Recorder::new), but keeps only as many timers as a page can show, and also the events for its diagram.
+    /// Like [`new`](Recorder::new), but keeps only as many timers as a page can show, and also the events for
+    /// its diagram.
     pub fn for_page(window: Window) -> Recorder {
         let timeline = (window.from <= window.until).then(Timeline::default);
         Recorder { max_timers: MAX_TIMERS, timeline, ..Recorder::new(window) }
@@ -140,7 +147,8 @@ impl Recorder {
     /// Infers which node had which value from messages and reads, for nodes that do not report their values.
     fn infer_values(&mut self) {
         claims::replay_claims(&self.claims, &mut self.values, &mut self.recording);
-        // If clients repeat values often, the values identify nothing. They may be the increments of a counter, for example.
+        // If clients repeat values often, the values identify nothing.
+        // They may be the increments of a counter, for example.
         if self.values.repeated_requests > self.values.count() / 2 {
             self.forget_values();
         }
@@ -182,7 +190,8 @@ impl Recorder {
         message: &dyn Payload,
     ) {
         let index = self.recording.messages.len();
-        // A run may have millions of messages. Few of their bodies are needed, so the others are not serialized.
+        // A run may have millions of messages.
+        // Few of their bodies are needed, so the others are not serialized.
         let body = std::cell::LazyCell::new(|| message.body());
         let kind = match message.type_name() {
             Some(name) => self.intern_kind(name),
@@ -213,7 +222,8 @@ impl Recorder {
         }
     }
 
-    /// Stores a claim. Beyond [`MAX_CLAIMS`], stores only claims that add information. Used for nodes that do not report their values.
+    /// Stores a claim. Beyond [`MAX_CLAIMS`], stores only claims that add information.
+    /// Used for nodes that do not report their values.
     fn add_claim(&mut self, claim: Claim) {
         let Claim { time: now, node, value, path, kind, .. } = claim;
         let is_new = match kind {
@@ -234,7 +244,8 @@ impl Recorder {
         self.recording.news.push(update);
     }
 
-    /// Records an event that a node emitted: as a value update, as a membership change, or as text if its format is unknown.
+    /// Records an event that a node emitted: as a value update, as a membership change, or as text if its
+    /// format is unknown.
     fn record_event(&mut self, now: Time, node: NodeId, event: &dyn Payload) {
         let Some(decoded) = decode_event(event) else {
             let (description, kind) = (describe_payload(event, 60), payload_type(event));
@@ -246,7 +257,8 @@ impl Recorder {
         }
         if self.basis == Basis::Observed {
             self.basis = Basis::Announced;
-            // From now on, events replace inference. Claims about dropped messages are kept, because no event reports a drop.
+            // From now on, events replace inference.
+            // Claims about dropped messages are kept, because no event reports a drop.
             self.claims.retain(|claim| claim.kind == ClaimKind::Dropped);
         }
         let (current_node, current_input) = self.current_input;
@@ -282,7 +294,8 @@ impl Recorder {
         }
     }
 
-    /// Adds claims for the values that a read confirms or lacks. Used for nodes that do not report their values.
+    /// Adds claims for the values that a read confirms or lacks.
+    /// Used for nodes that do not report their values.
     fn record_read(&mut self, invoked_at: Time, now: Time, node: NodeId, values: ValueMatches) {
         let diff = self.sightings.apply_read(invoked_at, now, node, &values);
         let claim = |value, path, kind| Claim { time: now, node, value, message: None, path, kind };

@@ -1,7 +1,8 @@
-//! Infers which values a node has from its messages, requests and reads, for nodes that emit no events about values.
+//! Infers which values a node has from its messages, requests and reads, for nodes that emit no events about
+//! values.
 //!
-//! A message shows only that a value was delivered to the node. The next read shows whether the node kept it. This module knows neither
-//! messages nor operations.
+//! A message shows only that a value was delivered to the node. The next read shows whether the node kept it.
+//! This module knows neither messages nor operations.
 
 use super::value_paths::{PathHash, ValueMatches};
 use crate::base::hash::IndexMap;
@@ -17,7 +18,8 @@ pub(super) struct Sightings(Vec<IndexMap<u32, Sighting>>);
 struct Sighting {
     /// When the value was first delivered.
     since: Time,
-    /// The JSON paths at which messages held the value. A match may be a coincidence, such as a hop count that equals the value.
+    /// The JSON paths at which messages held the value.
+    /// A match may be a coincidence, such as a hop count that equals the value.
     paths: Vec<PathHash>,
     evidence: Evidence,
 }
@@ -48,7 +50,8 @@ impl Sightings {
         &mut self.0[node.index()]
     }
 
-    /// Records that a value was delivered to a node. Returns `false` if it arrived at this path before, or if a read already confirmed it.
+    /// Records that a value was delivered to a node.
+    /// Returns `false` if it arrived at this path before, or if a read already confirmed it.
     pub(super) fn record_delivery(&mut self, now: Time, node: NodeId, value: u32, path: PathHash) -> bool {
         let new_sighting = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
         let sighting = self.values_mut(node).entry(value).or_insert_with(new_sighting);

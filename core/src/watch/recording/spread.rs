@@ -1,6 +1,8 @@
-//! Computes from a recording how values spread: how many nodes have each value, when all have it, and which nodes lag behind.
+//! Computes from a recording how values spread: how many nodes have each value, when all have it, and which
+//! nodes lag behind.
 //!
-//! The time until all nodes have a value has the same definition as in the [figures](crate::workload::time_to_all).
+//! The time until all nodes have a value has the same definition as in the
+//! [figures](crate::workload::time_to_all).
 
 use super::{Lifecycle, Outcome, Recording, UpdateKind};
 use crate::base::bit_set::BitSet;
@@ -14,11 +16,14 @@ use crate::workload::time_to_all::{Arrivals, Uptimes};
 pub struct Spread {
     /// The spread of each value, by its index in [`Recording::values`].
     pub values: Vec<ValueSpread>,
-    /// The grace period: how long after its acknowledgement a value becomes *overdue* at the nodes that still lack it.
+    /// The grace period: how long after its acknowledgement a value becomes *overdue* at the nodes that still
+    /// lack it.
     pub patience: Span,
-    /// Number of (node, value) pairs in which the node lacks the value after [`Spread::patience`], as a step function of time.
+    /// Number of (node, value) pairs in which the node lacks the value after [`Spread::patience`], as a step
+    /// function of time.
     pub missing: Vec<(Time, u64)>,
-    /// The periods in which a node lacked values for longer than [`Spread::patience`], ordered by their beginning.
+    /// The periods in which a node lacked values for longer than [`Spread::patience`], ordered by their
+    /// beginning.
     pub stale: Vec<Stale>,
     /// The regions of the cluster with their nodes, if it has any. The caller sets them.
     pub regions: Vec<(String, NodeSet)>,
@@ -35,7 +40,8 @@ pub struct ValueSpread {
     pub holders: Vec<(Time, u32)>,
     /// Time from the acknowledgement until the last live node had the value. `None` if this did not happen.
     pub to_all: Option<Span>,
-    /// Whether the only node that ever had the value lost its disk. Then the loss of the value is not a failure of the protocol.
+    /// Whether the only node that ever had the value lost its disk.
+    /// Then the loss of the value is not a failure of the protocol.
     pub is_forgiven: bool,
 }
 
@@ -62,7 +68,8 @@ impl Spread {
         Spread::with_grace_period(recording, members, None)
     }
 
-    /// Like [`from_recording`](Spread::from_recording), with the grace period of another run if one is given, so that both can be compared.
+    /// Like [`from_recording`](Spread::from_recording), with the grace period of another run if one is given,
+    /// so that both can be compared.
     pub fn with_grace_period(recording: &Recording, members: &Members, grace: Option<Span>) -> Spread {
         let mut values = vec![ValueSpread::default(); recording.values.len()];
         for operation in &recording.operations {
@@ -127,7 +134,8 @@ fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [Valu
     }
 }
 
-/// Tracks which nodes have which values while a recording is replayed. A value is *overdue* once its grace period has ended.
+/// Tracks which nodes have which values while a recording is replayed.
+/// A value is *overdue* once its grace period has ended.
 struct HolderTracker<'a> {
     members: &'a Members,
     values: Vec<ValueSpread>,
@@ -184,7 +192,8 @@ impl HolderTracker<'_> {
         }
     }
 
-    /// Replays all arrivals and losses of values. Fills in the holder counts of each value, `missing` and `stale`.
+    /// Replays all arrivals and losses of values.
+    /// Fills in the holder counts of each value, `missing` and `stale`.
     fn replay(&mut self, recording: &Recording) {
         let changes_holders = |kind: UpdateKind| kind.is_new() || kind == UpdateKind::Gone;
         for update in recording.news.iter().filter(|update| changes_holders(update.how)) {
@@ -244,7 +253,8 @@ impl HolderTracker<'_> {
         was_holder
     }
 
-    /// Handles the wipe of a node that had this value. If the value was acknowledged and never spread, it no longer counts as missing.
+    /// Handles the wipe of a node that had this value.
+    /// If the value was acknowledged and never spread, it no longer counts as missing.
     fn forgive_if_only_copy(&mut self, time: Time, index: usize) {
         let value = &mut self.values[index];
         let has_spread = value.holders.iter().any(|(_, count)| *count > 1);

@@ -30,7 +30,8 @@ impl Names {
 
     crate::former_name!(place => intern(self: &mut Self, name: &str) -> u16);
 
-    /// Interns a name and returns its index. If the name is new and the table has `max_names` entries, interns `fallback` instead.
+    /// Interns a name and returns its index.
+    /// If the name is new and the table has `max_names` entries, interns `fallback` instead.
     pub fn intern_bounded(&mut self, max_names: usize, name: &str, fallback: &str) -> u16 {
         let name = truncate_chars(&printable(name), MAX_NAME_CHARS).into_owned();
         let is_full = self.0.len() >= max_names && !self.0.contains(&name);
@@ -62,7 +63,8 @@ const MAX_TEXT_BYTES: usize = 240;
 const MAX_STORED_BYTES: usize = 1 << 20;
 
 impl Texts {
-    /// Returns whether message `index` directly follows the stored bodies and memory is left. The first body always fits.
+    /// Returns whether message `index` directly follows the stored bodies and memory is left.
+    /// The first body always fits.
     pub(super) fn has_room(&self, index: usize) -> bool {
         self.count == 0 || self.lines.len() < MAX_STORED_BYTES && index == self.first + self.count
     }

@@ -1,7 +1,8 @@
 //! Finds client values in message bodies of unknown schema, by learning which JSON paths hold values.
 //!
-//! Other numbers can equal a client value by chance. So a path is ruled out if it ever held a scalar that no client sent, as a hop count
-//! does. It is also ruled out if it matches only the earliest values while clients send new ones, as a round number does.
+//! Other numbers can equal a client value by chance. So a path is ruled out if it ever held a scalar that no
+//! client sent, as a hop count does. It is also ruled out if it matches only the earliest values while
+//! clients send new ones, as a round number does.
 
 use serde_json::value::RawValue;
 
@@ -15,7 +16,8 @@ use crate::watch::descriptions::Fields;
 pub(super) struct PathHash(u64);
 
 impl PathHash {
-    /// The empty path. It marks a value that came straight from a client's request, and is the root of all other paths.
+    /// The empty path.
+    /// It marks a value that came straight from a client's request, and is the root of all other paths.
     pub(super) const IN_REQUEST: PathHash = PathHash(0);
 
     fn child(self, key: &str) -> PathHash {
@@ -31,14 +33,15 @@ pub(super) type ValueMatches = IndexMap<u32, PathHash>;
 pub(super) struct ValuePaths {
     /// Paths that have held a non-null scalar that is not a known client value.
     rejected: IndexSet<PathHash>,
-    /// For each path, the (count, sum) of the recency scores of its matches: 0 for the run's first value, 100 for the newest so far.
+    /// For each path, the (count, sum) of the recency scores of its matches: 0 for the run's first value, 100
+    /// for the newest so far.
     recency: IndexMap<PathHash, (u64, u64)>,
 }
 
 /// Number of client values up to which no recency is scored.
 const MIN_VALUES_TO_SAMPLE: u64 = 10;
-/// Minimum mean recency score (0 to 100) of a path that holds client values. For comparison, a path that lists all values scores 50,
-/// and a small counter that equals early values by chance scores near 0.
+/// Minimum mean recency score (0 to 100) of a path that holds client values. For comparison, a path that
+/// lists all values scores 50, and a small counter that equals early values by chance scores near 0.
 const MIN_MEAN_RECENCY: u64 = 25;
 
 /// Fields of the Maelstrom protocol that any body may have.
@@ -47,13 +50,15 @@ pub(super) const RESERVED_KEYS: [&str; 3] = ["type", "msg_id", "in_reply_to"];
 const MAX_DEPTH: usize = 32;
 
 impl ValuePaths {
-    /// Returns whether a JSON path appears to hold client values: it never held another scalar, and its mean recency score is high enough.
+    /// Returns whether a JSON path appears to hold client values: it never held another scalar, and its mean
+    /// recency score is high enough.
     pub(super) fn has_only_values(&self, path: PathHash) -> bool {
         let (count, sum) = self.recency.get(&path).copied().unwrap_or_default();
         !self.rejected.contains(&path) && sum >= MIN_MEAN_RECENCY * count
     }
 
-    /// Returns the known values that occur in a JSON body, in order and without duplicates. Updates the path statistics.
+    /// Returns the known values that occur in a JSON body, in order and without duplicates.
+    /// Updates the path statistics.
     pub(super) fn find_values(&mut self, body: &str, values: &ValueTable) -> ValueMatches {
         let mut matches = ValueMatches::default();
         let Ok(fields) = serde_json::from_str::<Fields<'_>>(body) else { return matches };
@@ -63,7 +68,8 @@ impl ValuePaths {
         matches
     }
 
-    /// Recursively adds the known values in `json` to `matches` and scores their recency. Rejects paths that hold other non-null scalars.
+    /// Recursively adds the known values in `json` to `matches` and scores their recency.
+    /// Rejects paths that hold other non-null scalars.
     fn scan(
         &mut self,
         json: &str,

@@ -25,7 +25,8 @@ pub fn value_label(value: &str) -> String {
 pub(super) enum NodeEvent {
     /// The node received a value.
     Value(Value, UpdateKind),
-    /// The node added `delta` to its own slot of a counter. `extent` is the sum of `|delta|` over all increments of the slot so far.
+    /// The node added `delta` to its own slot of a counter.
+    /// `extent` is the sum of `|delta|` over all increments of the slot so far.
     Added { slot: Slot, delta: i64, extent: u64 },
     /// The node knows a prefix of the slot's increments. `extent` is the sum of `|delta|` over that prefix.
     Learned { slot: Slot, extent: u64 },
@@ -33,7 +34,8 @@ pub(super) enum NodeEvent {
     Membership(membership::Event),
 }
 
-/// Decodes a delivery, membership or counter event: by a downcast if it has one of these Rust types, otherwise from its JSON.
+/// Decodes a delivery, membership or counter event: by a downcast if it has one of these Rust types,
+/// otherwise from its JSON.
 pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
     if let Some(event) = event.as_any() {
         if let Some(event) = event.downcast_ref::<deliveries::Event>() {
@@ -83,7 +85,8 @@ pub(in crate::watch) fn is_about_values(event: &dyn Payload) -> bool {
 pub(super) struct ValueTable {
     values: Vec<TrackedValue>,
     by_value: IndexMap<Value, u32>,
-    /// The increments of each counter slot in order, as (running sum of absolute deltas, index into `values`).
+    /// The increments of each counter slot in order, as (running sum of absolute deltas, index into
+    /// `values`).
     slots: IndexMap<Slot, Vec<(u64, u32)>>,
     /// For each node and counter slot, how many of the slot's increments the node knows.
     known_counts: IndexMap<(NodeId, Slot), usize>,
@@ -131,8 +134,8 @@ impl ValueTable {
         self.by_value.get(value).copied()
     }
 
-    /// Interns the value that a JSON request carries, such as 7 in `{"type": "broadcast", "message": 7}`, and returns its index.
-    /// Returns `None` unless the request has exactly one field besides [`RESERVED_KEYS`].
+    /// Interns the value that a JSON request carries, such as 7 in `{"type": "broadcast", "message": 7}`, and
+    /// returns its index. Returns `None` unless the request has exactly one field besides [`RESERVED_KEYS`].
     pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
         let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
@@ -151,7 +154,8 @@ impl ValueTable {
         value
     }
 
-    /// Records that a node knows a slot's increments up to the running sum `extent`. Returns the indices of those that are new to the node.
+    /// Records that a node knows a slot's increments up to the running sum `extent`.
+    /// Returns the indices of those that are new to the node.
     pub(super) fn learn_increments(&mut self, node: NodeId, slot: Slot, extent: u64) -> Vec<u32> {
         let Some(increments) = self.slots.get(&slot) else { return Vec::new() };
         let known_count = self.known_counts.entry((node, slot)).or_default();
@@ -160,7 +164,8 @@ impl ValueTable {
         increments[first_new..*known_count].iter().map(|(_, value)| *value).collect()
     }
 
-    /// Records that a value was acknowledged at `time`. Returns `false`, and keeps the earlier time, if it was acknowledged before.
+    /// Records that a value was acknowledged at `time`.
+    /// Returns `false`, and keeps the earlier time, if it was acknowledged before.
     pub(super) fn acknowledge(&mut self, value: u32, time: Time) -> bool {
         let acknowledged = &mut self.values[value as usize].acknowledged_at;
         let is_first = acknowledged.is_none();

@@ -24,7 +24,8 @@ use crate::workload::ReadOrWrite;
 const FEW_WRITES: usize = 6;
 /// Maximum length of the causal chain from a request to an event that is attributed to it.
 const MAX_DEPTH: u32 = 12;
-/// Time after which an error is taken for the timeout of a client program, and not for an answer of its server.
+/// Time after which an error is taken for the timeout of a client program, and not for an answer of its
+/// server.
 pub const MIN_HANG: Span = Span::from_millis(450);
 
 /// A request with its outcome. Events are given by their positions in the timeline.
@@ -84,7 +85,8 @@ pub struct Analysis<'a> {
     pub(super) lives: IndexMap<NodeId, Vec<(usize, Life)>>,
     pub texts: Texts,
     pub(super) origins: Vec<Origin>,
-    /// The position of the first fault, or of the first cited request of the load. What happens before it is harmless.
+    /// The position of the first fault, or of the first cited request of the load.
+    /// What happens before it is harmless.
     pub(super) first_disturbance: usize,
     pub(super) contrast: Contrast,
     /// For each event, the indices of the followed writes that it carries.
@@ -211,7 +213,8 @@ impl<'a> Analysis<'a> {
         }
     }
 
-    /// Returns the index of the request whose identifier an event has. Of several, it is the one that matters most.
+    /// Returns the index of the request whose identifier an event has.
+    /// Of several, it is the one that matters most.
     pub(super) fn named_request(&self, position: usize) -> Option<usize> {
         let invokes = self.texts.at(position).identifiers.iter().filter_map(|id| self.owners.get(id));
         let find = |invoke: &usize| self.requests.binary_search_by_key(invoke, |request| request.invoke).ok();
@@ -228,7 +231,8 @@ impl<'a> Analysis<'a> {
         (position >= invoke && is_near).then_some(index)
     }
 
-    /// Returns the first request that hung, if the offending one got no answer: its node has answered none of those that came later.
+    /// Returns the first request that hung, if the offending one got no answer: its node has answered none of
+    /// those that came later.
     pub(super) fn first_unanswered(&self) -> Option<&Request> {
         let outcome = |request: &Request| match self.entries[request.end?].event {
             Event::Ends { outcome, .. } => Some(outcome),
@@ -250,7 +254,8 @@ impl<'a> Analysis<'a> {
         stuck.filter(has_hung).last()
     }
 
-    /// Returns whether a message lacks the followed values, although its sender has one and its receiver has none.
+    /// Returns whether a message lacks the followed values, although its sender has one and its receiver has
+    /// none.
     pub(super) fn withholds_value(&self, position: usize) -> bool {
         let Event::Message(envelope, Fate::Delivered) = self.entries[position].event else { return false };
         let has_value = |node, until: Time| {
@@ -317,7 +322,8 @@ impl<'a> Analysis<'a> {
             .map(|(position, _)| *position)
     }
 
-    /// Returns whether a later crash loses data of the file on which a node operates at `position`. Files in /var/log do not count.
+    /// Returns whether a later crash loses data of the file on which a node operates at `position`.
+    /// Files in /var/log do not count.
     pub fn is_lost_later(&self, node: NodeId, position: usize) -> bool {
         let operation = &self.entries[position];
         let mut lives = self.lives.get(&node).into_iter().flatten();
@@ -371,7 +377,8 @@ impl Request {
     }
 }
 
-/// Cuts off what happens after the violation. Within its instant, that is what follows the last outcome of a cited operation.
+/// Cuts off what happens after the violation.
+/// Within its instant, that is what follows the last outcome of a cited operation.
 fn until_violation<'a>(entries: &'a [Entry], focus: &Focus) -> &'a [Entry] {
     let Some(until) = focus.until else { return entries };
     let entries = &entries[..entries.iter().rposition(|entry| entry.at <= until).map_or(0, |last| last + 1)];
@@ -387,7 +394,8 @@ fn until_violation<'a>(entries: &'a [Entry], focus: &Focus) -> &'a [Entry] {
     }
 }
 
-/// Returns the words by which long lists are searched: those of the followed values, or else the numbers that cited requests write.
+/// Returns the words by which long lists are searched: those of the followed values, or else the numbers that
+/// cited requests write.
 fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
     if !values.is_empty() {
         return values.iter().flat_map(|value| words(value)).map(str::to_owned).collect();
@@ -426,7 +434,8 @@ fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request
         }
     }
     for (position, cited) in focus.cited.iter().enumerate() {
-        // An operation can have several requests, such as a poll and then its commit. Their types and times tell which one is cited.
+        // An operation can have several requests, such as a poll and then its commit.
+        // Their types and times tell which one is cited.
         let kind = cited.request.as_ref().map(|body| Labeller::default().label(&body.text()).0.head);
         let mismatch = |index: &usize| {
             let Request { invoke, cited: other, .. } = requests[*index];
@@ -443,7 +452,8 @@ fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request
     requests
 }
 
-/// Returns what messages are searched for: the followed values, or else the numbers of the cited writes or of their responses.
+/// Returns what messages are searched for: the followed values, or else the numbers of the cited writes or of
+/// their responses.
 fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[String]) -> Vec<Written> {
     let numbers_of = |request: &Request| {
         let numbers = match (&texts.at(request.invoke).numbers[..], request.cited) {

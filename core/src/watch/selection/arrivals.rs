@@ -30,8 +30,8 @@ pub(super) fn find_arrivals(analysis: &Analysis<'_>, followed: &[Written]) -> Ve
     positions
 }
 
-/// Follows the write with this index from its request at `start`. If no message shows its value, any message from
-/// a node that has it is taken for its carrier.
+/// Follows the write with this index from its request at `start`.
+/// If no message shows its value, any message from a node that has it is taken for its carrier.
 fn follow(analysis: &Analysis<'_>, index: usize, start: usize) -> Vec<usize> {
     let Analysis { focus, entries, mentions, texts, .. } = analysis;
     let messages = (start..entries.len()).filter_map(|position| match entries[position].event {

@@ -1,4 +1,5 @@
-//! The events that could be rows. A request with its outcome is one candidate, and so are the copies of a message and the repeats of a line.
+//! The events that could be rows.
+//! A request with its outcome is one candidate, and so are the copies of a message and the repeats of a line.
 
 use super::LaneState;
 use super::analysis::{Analysis, FaultPeriod};

@@ -1,14 +1,16 @@
-//! What caused each event: the input that its node was handling, and the chain of events that this input belongs to.
+//! What caused each event: the input that its node was handling, and the chain of events that this input
+//! belongs to.
 //!
-//! A run has no event for sending, and a program's threads are not visible. So an effect is attributed to the latest input of its
-//! node, if that input is recent, and otherwise to a timer.
+//! A run has no event for sending, and a program's threads are not visible. So an effect is attributed to the
+//! latest input of its node, if that input is recent, and otherwise to a timer.
 
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 
-/// An effect counts as the result of an input for this long. In virtual time it is usually immediate, but a client may connect first.
+/// An effect counts as the result of an input for this long.
+/// In virtual time it is usually immediate, but a client may connect first.
 const REACTION_TIME: Span = Span::from_millis(5);
 
 /// The place of an event among causes and effects. Events are given by their positions in the timeline.

@@ -1,6 +1,7 @@
 //! Takes the candidates that the rules propose, as long as they fit into a number of rows and lanes.
 //!
-//! The rules of a stage take turns. The first two stages each leave a third of the free rows at first, so that neither crowds out the other.
+//! The rules of a stage take turns.
+//! The first two stages each leave a third of the free rows at first, so that neither crowds out the other.
 
 use super::analysis::Analysis;
 use super::call_rows::CallPlaces;
@@ -13,9 +14,11 @@ use crate::base::id::NodeId;
 
 /// A diagram with this many rows also shows what no rule proposes, and has twice the lanes.
 const ROWS_FOR_ALL: usize = 40;
-/// A stage ends when this many candidates have not fitted. One that shares a row may still fit when others do not.
+/// A stage ends when this many candidates have not fitted.
+/// One that shares a row may still fit when others do not.
 const MAX_MISFITS: usize = 24;
-/// Maximum number of rows for one kind of operation on one file, and for the splits at one node. Many servers write periodically.
+/// Maximum number of rows for one kind of operation on one file, and for the splits at one node.
+/// Many servers write periodically.
 const MAX_EQUAL_FILE_ROWS: usize = 3;
 /// In a cluster of up to this many nodes, any node may have a lane. Larger ones get one more lane than this.
 pub(super) const SMALL_CLUSTER: usize = 5;

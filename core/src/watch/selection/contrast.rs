@@ -1,4 +1,5 @@
-//! Compares a failing run with what is known to be harmless: its passing neighbour, and its own events before anything disturbs it.
+//! Compares a failing run with what is known to be harmless: its passing neighbour, and its own events before
+//! anything disturbs it.
 
 use super::labels::Labeller;
 use super::texts::Texts;
@@ -7,7 +8,8 @@ use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 
-/// A kind is rare if a node has at most this many events of it, and a start is quiet if it logs at most this many lines.
+/// A kind is rare if a node has at most this many events of it, and a start is quiet if it logs at most this
+/// many lines.
 pub const FEW: usize = 3;
 /// A start lasts this long, unless the node answers a request first.
 const START_TIME: Span = Span::from_secs(1);
@@ -21,7 +23,8 @@ pub(super) enum Novelty {
     Duplicate,
     Late,
     Dropped,
-    /// Its node has the kind for the first time, as a new leader does, or more often than it should have a rare one.
+    /// Its node has the kind for the first time, as a new leader does, or more often than it should have a
+    /// rare one.
     Count,
 }
 
@@ -59,7 +62,8 @@ impl Contrast {
     }
 }
 
-/// Reports each way in which an event could be new, with a hash, the most telling first. Returns the first copies of duplicates.
+/// Reports each way in which an event could be new, with a hash, the most telling first.
+/// Returns the first copies of duplicates.
 fn for_each_feature(
     entries: &[Entry],
     texts: &Texts,
@@ -139,7 +143,8 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
     starts
 }
 
-/// Returns the lines of starts that a harmless start prints, too. A count in a quiet restart stays, because it says what was recovered.
+/// Returns the lines of starts that a harmless start prints, too.
+/// A count in a quiet restart stays, because it says what was recovered.
 fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[(&[Entry], Texts)]) -> IndexSet<usize> {
     let mut kinds = IndexSet::default();
     for (entries, texts) in neighbours {

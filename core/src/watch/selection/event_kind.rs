@@ -1,4 +1,5 @@
-//! The kind of an event: what is left of it without its numbers and ids. Diagrams compare the kinds of two runs.
+//! The kind of an event: what is left of it without its numbers and ids.
+//! Diagrams compare the kinds of two runs.
 //!
 //! This module knows no protocol and no program.
 
@@ -17,7 +18,8 @@ pub(crate) const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "meth
 pub struct EventKind(u64);
 
 impl EventKind {
-    /// Returns the kind of a message with this JSON body: its type, or else its first word, or else its class of sizes.
+    /// Returns the kind of a message with this JSON body: its type, or else its first word, or else its class
+    /// of sizes.
     pub(crate) fn of_message(body: &str) -> EventKind {
         let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(body).unwrap_or_default();
         let string = |key: &str| serde_json::from_str::<String>(fields.get(key)?.get()).ok();

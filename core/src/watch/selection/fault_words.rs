@@ -13,7 +13,8 @@ use crate::watch::descriptions::fault_without_index;
 
 const MAX_NODES_CHARS: usize = 40;
 
-/// Returns what a fault does when it begins. `None` for crashes, pauses, stalls and joins, which the events of their nodes show.
+/// Returns what a fault does when it begins.
+/// `None` for crashes, pauses, stalls and joins, which the events of their nodes show.
 pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<String> {
     Some(match &fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => describe_partition(groups, cluster),
@@ -64,7 +65,8 @@ pub(super) fn describe_end(fault: &Fault) -> String {
     }
 }
 
-/// Describes a delayed or duplicated message. `None` for other deviations, which the events that they cause show.
+/// Describes a delayed or duplicated message.
+/// `None` for other deviations, which the events that they cause show.
 pub(super) fn describe_deviation(deviation: &Deviation) -> Option<String> {
     match deviation {
         Deviation::Delay(late) => Some(format!("a message from {} to {} is delayed", late.from, late.to)),

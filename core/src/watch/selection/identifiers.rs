@@ -1,7 +1,7 @@
 //! Finds the identifiers that programs give to requests, such as "n0.40" or "c10-3".
 //!
-//! An identifier ties an event to its request more surely than time does: a retry or an expiry follows a timer, and the messages of two
-//! requests can arrive in the same instant.
+//! An identifier ties an event to its request more surely than time does: a retry or an expiry follows a
+//! timer, and the messages of two requests can arrive in the same instant.
 
 use super::analysis::Request;
 use super::causes::Origin;
@@ -18,7 +18,8 @@ const MAX_USES: usize = 100;
 /// A number needs this many digits to identify a request.
 const MIN_ID_DIGITS: usize = 4;
 
-/// Iterates over the words with a digit, such as "7" or "order-38". A word such as "lock-id38" also gives its part "id38".
+/// Iterates over the words with a digit, such as "7" or "order-38".
+/// A word such as "lock-id38" also gives its part "id38".
 pub fn find_values(text: &str) -> impl Iterator<Item = &str> {
     let words =
         text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_').filter(|word| has_digit(word));
@@ -30,7 +31,8 @@ pub fn find_values(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Returns the values that only one request has, and that are no small numbers, each with the index of that request.
+/// Returns the values that only one request has, and that are no small numbers, each with the index of that
+/// request.
 pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -> IndexMap<&'a str, usize> {
     let mut owners: IndexMap<&str, Option<usize>> = IndexMap::default();
     for (index, request) in requests.iter().enumerate() {
@@ -44,7 +46,8 @@ pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -
     owners.into_iter().filter_map(|(value, owner)| Some((value, owner?))).collect()
 }
 
-/// Returns the hashes of the tokens that have a letter and several groups of digits, and are not a quantity such as "2.5ms".
+/// Returns the hashes of the tokens that have a letter and several groups of digits, and are not a quantity
+/// such as "2.5ms".
 pub(super) fn find_identifiers(text: &str) -> Vec<u64> {
     let is_identifier = |token: &&str| {
         let groups = token.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty());

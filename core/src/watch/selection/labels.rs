@@ -1,6 +1,8 @@
-//! The text of a message, a request or a response: its type and its fields, without what only serves to deliver it.
+//! The text of a message, a request or a response: its type and its fields, without what only serves to
+//! deliver it.
 //!
-//! This module knows no protocol. It reads JSON bodies, and the packets of simulated sockets with text, JSON or binary data.
+//! This module knows no protocol.
+//! It reads JSON bodies, and the packets of simulated sockets with text, JSON or binary data.
 
 use std::fmt;
 
@@ -17,7 +19,8 @@ use crate::watch::descriptions::Fields;
 pub(super) const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
 /// Keys that repeat what the arrow shows, if they hold the name of a node.
 const ADDRESS_KEYS: [&str; 6] = ["src", "from", "sender", "dest", "dst", "to"];
-/// Keys whose name says nothing if a body has no other field, as in "broadcast 3". Their value is shown even if it is null.
+/// Keys whose name says nothing if a body has no other field, as in "broadcast 3".
+/// Their value is shown even if it is null.
 const CONTENT_KEYS: [&str; 9] =
     ["value", "message", "messages", "echo", "delta", "element", "txn", "update", "state"];
 /// A longer list is shown by its ends and the followed values in it.
@@ -30,7 +33,8 @@ const MAX_STRING_CHARS: usize = 60;
 const MAX_FIELD_CHARS: usize = 300;
 const MAX_FIELDS: usize = 24;
 const MAX_DEPTH: usize = 8;
-/// Binary data after the last word is shown in hexadecimal, if it has at most this many bytes. Each word lowers the limit.
+/// Binary data after the last word is shown in hexadecimal, if it has at most this many bytes.
+/// Each word lowers the limit.
 const MAX_HEX_BYTES: usize = 24;
 /// Random bytes rarely have this many letters of the same case in a row.
 const MIN_WORD_BYTES: usize = 5;
@@ -148,7 +152,8 @@ impl Labeller<'_> {
         truncate_chars(&text, MAX_FIELD_CHARS).into_owned()
     }
 
-    /// Shows one of several records, such as the entries of a log: the last that has the followed values, or else the last.
+    /// Shows one of several records, such as the entries of a log: the last that has the followed values, or
+    /// else the last.
     fn records(self, items: &[&RawValue], depth: usize) -> String {
         let index = self.find_followed(items).unwrap_or(items.len() - 1);
         let others = |count: usize| (count > 0).then(|| format!("{count} more"));
@@ -190,7 +195,8 @@ impl Labeller<'_> {
         format!("[{}]", texts.join(", "))
     }
 
-    /// Labels a packet, whose type has the form "tcp:2379" and whose data is under "text" or "base64", and decoded under "content".
+    /// Labels a packet, whose type has the form "tcp:2379" and whose data is under "text" or "base64", and
+    /// decoded under "content".
     fn label_packet(self, packet: &Fields<'_>) -> (Label, Content) {
         let string = |key: &str| as_string(packet.get(key)?.get());
         let name = short_text(&string("type").unwrap_or_default());
@@ -326,8 +332,8 @@ pub(super) fn is_http_flow(body: &str) -> bool {
         && serde_json::from_str::<Fields<'_>>(body).is_ok_and(|fields| fields.contains_key("then"))
 }
 
-/// Labels a request, a flow or a response of the built-in HTTP client. The head of a flow names all its requests,
-/// because its outcome is that of the last one.
+/// Labels a request, a flow or a response of the built-in HTTP client.
+/// The head of a flow names all its requests, because its outcome is that of the last one.
 fn label_http(fields: &Fields<'_>) -> Option<Label> {
     let first = label_http_message(fields)?;
     let Some(then) = fields.get("then") else { return Some(first) };

@@ -8,8 +8,8 @@ use super::log_lines::{is_loud, is_noise, is_of_client};
 use super::timeline::{Event, Fate, Note};
 use crate::workload::problem_kind::ProblemKind;
 
-/// Returns the position of the log line with which a program fails. Of its lines at that moment, this is the one
-/// that the problem quotes, or else the last error, or else the last line.
+/// Returns the position of the log line with which a program fails. Of its lines at that moment, this is the
+/// one that the problem quotes, or else the last error, or else the last line.
 pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
     let Analysis { focus, entries, usual_latency, .. } = analysis;
     // The other kinds of the core are those of judges and of nodes in Rust.

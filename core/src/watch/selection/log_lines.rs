@@ -26,7 +26,8 @@ pub(super) fn is_loud(line: &str) -> bool {
         .any(|word| LOUD_LEVELS.iter().any(|level| word.eq_ignore_ascii_case(level)))
 }
 
-/// Returns whether a line says nothing by itself: it continues another one, as a frame of a backtrace does, or prints a whole message.
+/// Returns whether a line says nothing by itself: it continues another one, as a frame of a backtrace does,
+/// or prints a whole message.
 pub fn is_noise(line: &str) -> bool {
     let is_indented =
         line.starts_with(char::is_whitespace) && !line.trim_start().starts_with(|c: char| c.is_ascii_digit());
@@ -38,13 +39,15 @@ pub fn is_about_access(line: &str) -> bool {
     line.contains(" HTTP/1.") && !is_loud(line)
 }
 
-/// Returns whether a client program has written a line. The log of its node has it after a name such as "c3: ".
+/// Returns whether a client program has written a line.
+/// The log of its node has it after a name such as "c3: ".
 pub fn is_of_client(line: &str) -> bool {
     let number = line.strip_prefix('c').and_then(|rest| rest.split_once(": "));
     number.is_some_and(|(number, _)| number.parse::<u32>().is_ok())
 }
 
-/// Returns a line without its timestamp, its node's name and a level below "warning". The result is safe to print.
+/// Returns a line without its timestamp, its node's name and a level below "warning".
+/// The result is safe to print.
 pub(super) fn without_prefix(line: &str, node: NodeId) -> String {
     let text = from_json(line).unwrap_or_else(|| from_words(line, &node.to_string()));
     printable(&truncate_chars(if text.is_empty() { line.trim() } else { &text }, MAX_LINE_CHARS))

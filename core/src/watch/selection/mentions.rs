@@ -1,7 +1,8 @@
 //! Recognises the messages and log lines that carry what a cited request wrote.
 //!
-//! Workloads write small numbers, and so do protocols: "term 2" does not carry the value 2. So a number counts only after it was written,
-//! and only under a name that requests use, or under which nothing but written numbers has ever appeared.
+//! Workloads write small numbers, and so do protocols: "term 2" does not carry the value 2. So a number
+//! counts only after it was written, and only under a name that requests use, or under which nothing but
+//! written numbers has ever appeared.
 
 use super::labels::{Content, ENVELOPE_KEYS};
 use super::texts::{Number, Texts};
@@ -22,7 +23,8 @@ pub(super) struct Written {
     pub(super) text: Option<String>,
 }
 
-/// Returns false only if a readable body certainly lacks the value. It searches the whole body, because a label shows only a part.
+/// Returns false only if a readable body certainly lacks the value.
+/// It searches the whole body, because a label shows only a part.
 pub(super) fn may_contain(body: &str, value: &Value) -> bool {
     let data = match serde_json::from_str::<Fields<'_>>(body) {
         Ok(packet) if packet.contains_key("packet_header") => match packet.get("text") {
@@ -47,7 +49,8 @@ pub(super) fn may_contain(body: &str, value: &Value) -> bool {
         && value.split(|c: char| !c.is_ascii_alphabetic()).all(|letters| data.contains(letters))
 }
 
-/// Returns for each entry the indices in `followed` of what it carries: the only number, or two of the numbers.
+/// Returns for each entry the indices in `followed` of what it carries: the only number, or two of the
+/// numbers.
 pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<Vec<usize>> {
     let (mut requested, mut request_names) = (IndexSet::default(), IndexSet::default());
     // Names that hold other numbers too, and followed numbers that appeared before any request had them.

@@ -1,9 +1,9 @@
 //! Finds the messages and notes that say nothing new, such as heartbeats and retries.
 //!
-//! A *stream* is what one node says with one template, to one receiver, with one fate. An event repeats the previous one of its stream
-//! if it follows at the usual pace, and differs only in numbers that change nearly every time, such as a sequence number.
-//! Events with the ids of different requests are never in one stream, and those that carry different writes
-//! never in one series.
+//! A *stream* is what one node says with one template, to one receiver, with one fate. An event repeats the
+//! previous one of its stream if it follows at the usual pace, and differs only in numbers that change nearly
+//! every time, such as a sequence number. Events with the ids of different requests are never in one stream,
+//! and those that carry different writes never in one series.
 
 use super::analysis::Analysis;
 use super::contrast::Novelty;
@@ -190,7 +190,8 @@ impl Pace {
         self.usual.is_some_and(|usual| interval.abs_diff(usual) <= usual / 20)
     }
 
-    /// Returns whether an event comes at the usual interval after the previous one, or, if it is the first, before the next.
+    /// Returns whether an event comes at the usual interval after the previous one, or, if it is the first,
+    /// before the next.
     fn is_on_schedule(&self, index: usize) -> bool {
         self.is_regular && self.is_usual(self.intervals[index.saturating_sub(1)])
     }

@@ -1,8 +1,8 @@
 //! Puts the chosen events into rows and words, in the order of the run.
 //!
-//! Events share a row only if no shown event lies between them: a request and its outcome, a fault and its end, equal lines of several
-//! nodes, equal messages to one node. The copies of a message share one unless an event of their receiver lies
-//! between. A row says only what holds for all its events.
+//! Events share a row only if no shown event lies between them: a request and its outcome, a fault and its
+//! end, equal lines of several nodes, equal messages to one node. The copies of a message share one unless an
+//! event of their receiver lies between. A row says only what holds for all its events.
 
 use super::analysis::{Analysis, FaultPeriod, Request, Role};
 use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
@@ -29,7 +29,8 @@ use crate::workload::problem_kind::ProblemKind;
 use crate::workload::problem_title;
 use crate::workload::request_texts::{DescribeRequest, find_wording};
 
-/// Minimum time between two rows that is worth a row of its own. It must also be a third of the whole diagram's time.
+/// Minimum time between two rows that is worth a row of its own.
+/// It must also be a third of the whole diagram's time.
 const MIN_GAP: Span = Span::from_secs(2);
 /// The row of an outcome repeats a request up to this length, in characters, and otherwise only its type.
 const MAX_REPEATED_CHARS: usize = 32;
@@ -153,7 +154,8 @@ fn find_row_of_copies(analysis: &Analysis<'_>, rows: &[Vec<Item<'_>>], item: Ite
     (!is_overtaken).then_some(index)
 }
 
-/// Returns whether an item is an answer that its node gave at once. The wrong answer does not count, because it ends the diagram.
+/// Returns whether an item is an answer that its node gave at once.
+/// The wrong answer does not count, because it ends the diagram.
 fn is_immediate_answer(analysis: &Analysis<'_>, item: Item<'_>) -> bool {
     let Subject::Request(index) = item.candidate.subject else { return false };
     let Request { invoke, end, role, .. } = analysis.requests[index];
@@ -511,7 +513,8 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// Returns how the beginning or the outcome of a request is drawn. An arrow stands for the packets of a client that no call shows.
+    /// Returns how the beginning or the outcome of a request is drawn.
+    /// An arrow stands for the packets of a client that no call shows.
     fn shape_request(&self, request: &Request, position: usize) -> Shape {
         let Analysis { entries, requests, .. } = self.analysis;
         let event = &entries[position].event;
@@ -631,7 +634,8 @@ impl<'a> RowWriter<'a> {
         )
     }
 
-    /// Returns whether it is a `kill` that takes the node down at this position. Unlike a crash, it keeps unsynced writes.
+    /// Returns whether it is a `kill` that takes the node down at this position.
+    /// Unlike a crash, it keeps unsynced writes.
     fn is_killed(&self, node: NodeId, position: usize) -> bool {
         let Analysis { entries, faults, .. } = self.analysis;
         faults.values().any(|period| {
@@ -641,7 +645,8 @@ impl<'a> RowWriter<'a> {
         })
     }
 
-    /// Returns what an aimed fault has waited for, if it takes the node down at this position. It ends at that instant.
+    /// Returns what an aimed fault has waited for, if it takes the node down at this position.
+    /// It ends at that instant.
     fn interrupted_activity(&self, node: NodeId, position: usize) -> Option<Activity> {
         let Analysis { entries, faults, .. } = self.analysis;
         let ends_now =
@@ -708,7 +713,8 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// Says if the sync that begins at this position is slow, or if its node goes down before any sync has finished.
+    /// Says if the sync that begins at this position is slow, or if its node goes down before any sync has
+    /// finished.
     fn describe_sync(&self, position: usize) -> Option<String> {
         let Analysis { entries, usual_latency, .. } = self.analysis;
         let begin = &entries[position];

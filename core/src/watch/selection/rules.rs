@@ -75,7 +75,8 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
         ]),
         in_turns([rules.own_work(|_| true), rules.ends_of(&faults)]),
     ];
-    // A check may be about anything, so its arrivals take turns with other rules. Those for a judge come first.
+    // A check may be about anything, so its arrivals take turns with other rules.
+    // Those for a judge come first.
     let faults = if analysis.focus.is_check { faults } else { [faults, arrivals].concat() };
     let cited = rules.requests(|request| request.role >= Role::Cited);
     Proposals { cited, faults, stages, rest: rules.nearest }
@@ -190,14 +191,16 @@ impl<'a> Rules<'a> {
                 .then_some(Novelty::Count))
     }
 
-    /// Returns the role of the request that a candidate serves. A heartbeat serves none, even if it is sent in the same instant.
+    /// Returns the role of the request that a candidate serves.
+    /// A heartbeat serves none, even if it is sent in the same instant.
     fn role(&self, candidate: &Candidate) -> Role {
         let series = candidate.series().first().filter(|series| !series.is_on_schedule);
         let request = series.and_then(|series| self.analysis.request_behind(series.position));
         request.map_or(Role::Other, |index| self.analysis.requests[index].role)
     }
 
-    /// Returns whether a message or a note has a value or an id of a request that matters. An event may name a node of the evidence instead.
+    /// Returns whether a message or a note has a value or an id of a request that matters.
+    /// An event may name a node of the evidence instead.
     fn is_carrier(&self, candidate: &Candidate) -> bool {
         let (analysis, position) = (self.analysis, candidate.position);
         let is_named = |word: &str| word.parse().is_ok_and(|node| analysis.focus.nodes.contains(&node));
@@ -230,8 +233,8 @@ impl<'a> Rules<'a> {
         }
     }
 
-    /// Returns the faults in groups that begin together. The first loss of data after a cited write leads, because later ones find the damage
-    /// done. Then come the faults during cited requests.
+    /// Returns the faults in groups that begin together. The first loss of data after a cited write leads,
+    /// because later ones find the damage done. Then come the faults during cited requests.
     fn faults(&self) -> Vec<List<'a>> {
         let Analysis { entries, requests, faults, .. } = self.analysis;
         let is_loss = |candidate: &&Candidate| {
@@ -296,7 +299,8 @@ impl<'a> Rules<'a> {
             Subject::Note(node, Note::File { .. } | Note::Split, _) => Ok((node, None)),
             _ => Err(candidate.position),
         });
-        // One lost heartbeat says as much as the next, and a message with other values nothing about the followed ones.
+        // One lost heartbeat says as much as the next, and a message with other values nothing about the
+        // followed ones.
         let is_more = |next: &&Candidate| match &next.subject {
             Subject::Messages(copies) => {
                 self.novelty(next) < Some(Novelty::Dropped)
@@ -310,7 +314,8 @@ impl<'a> Rules<'a> {
         (in_turns(group_by(in_turns(bursts), is_tied)), in_turns(groups))
     }
 
-    /// Returns the input that caused each of these events, the first copy of a duplicate, and what each has caused.
+    /// Returns the input that caused each of these events, the first copy of a duplicate, and what each has
+    /// caused.
     fn causes_and_effects(&self, news: &[&'a Candidate]) -> List<'a> {
         let Analysis { origins, contrast, .. } = self.analysis;
         let mut effects: IndexMap<usize, List<'a>> = IndexMap::default();
@@ -335,7 +340,8 @@ impl<'a> Rules<'a> {
         ))
     }
 
-    /// Returns the stalls during which a node crashes, or gets an input while a request that matters is concerned.
+    /// Returns the stalls during which a node crashes, or gets an input while a request that matters is
+    /// concerned.
     fn stalls(&self) -> List<'a> {
         let Analysis { entries, focus, .. } = self.analysis;
         let matters = |candidate: &Candidate, node, lasts: Span| {
@@ -354,7 +360,8 @@ impl<'a> Rules<'a> {
         self.filter(|candidate| matches!(candidate.subject, Subject::Note(node, Note::Stalls(lasts), _) if matters(candidate, node, lasts)))
     }
 
-    /// Returns the writes that probably matter. Without evidence, it adds the last reads of the followed values, first those that lack one.
+    /// Returns the writes that probably matter.
+    /// Without evidence, it adds the last reads of the followed values, first those that lack one.
     fn suspects(&self) -> List<'a> {
         let Analysis { focus, requests, .. } = self.analysis;
         let follows_values = focus.cited.is_empty() && !focus.values.is_empty();
@@ -368,7 +375,8 @@ impl<'a> Rules<'a> {
         in_turns([self.requests(|request| request.role == Role::Suspect), reads])
     }
 
-    /// Returns what carries a value or an id of the requests that matter, or keeps a value from the offending node.
+    /// Returns what carries a value or an id of the requests that matter, or keeps a value from the offending
+    /// node.
     fn carriers(&self) -> List<'a> {
         let is_to_offender =
             |candidate: &Candidate| candidate.nodes.get(1) == self.analysis.focus.nodes.first();
@@ -389,7 +397,8 @@ impl<'a> Rules<'a> {
         self.vary(list)
     }
 
-    /// Returns the log lines of which the run has few. They mark changes of state, even if the neighbour has them, too.
+    /// Returns the log lines of which the run has few.
+    /// They mark changes of state, even if the neighbour has them, too.
     fn rare_lines(&self) -> List<'a> {
         let lines = self.filter(|candidate| {
             matches!(candidate.subject, Subject::Note(_, Note::Log, series) if series.count <= FEW)
@@ -439,7 +448,8 @@ impl<'a> Rules<'a> {
         [failed, others].concat()
     }
 
-    /// Returns the ends of these faults. The row of a beginning says when the fault ends, so they only need spare rows.
+    /// Returns the ends of these faults.
+    /// The row of a beginning says when the fault ends, so they only need spare rows.
     fn ends_of(&self, faults: &[&'a Candidate]) -> List<'a> {
         let end = |fault: &&Candidate| match fault.subject {
             Subject::FaultBegins(index) => self.analysis.faults[&index].end,

@@ -1,7 +1,7 @@
 //! The texts of a run's events, each split into a *template* and the numbers in it.
 //!
-//! "voted for n2 in term 3" has the template "voted for # in term #". Messages and log lines are treated alike: those with the same
-//! template say the same kind of thing.
+//! "voted for n2 in term 3" has the template "voted for # in term #". Messages and log lines are treated
+//! alike: those with the same template say the same kind of thing.
 
 use super::event_kind::{EventKind, has_digit, words};
 use super::folding::hash_frame;
@@ -24,7 +24,8 @@ pub struct Text {
     /// The hash of the whole text.
     pub hash: u64,
     pub kind: EventKind,
-    /// The kind of the whole label. For a message it is finer than `kind`, because it has the names and the words of the fields.
+    /// The kind of the whole label.
+    /// For a message it is finer than `kind`, because it has the names and the words of the fields.
     pub template: EventKind,
     /// The hash of all that is no number. Only texts with the same one can share a row.
     pub(super) frame: u64,

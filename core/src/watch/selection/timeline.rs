@@ -1,7 +1,8 @@
 //! The observer that keeps the events from which a diagram is selected.
 //!
-//! It only copies, and passes packets to their reader: other bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
-//! the history of a run. Messages and log lines are kept up to a limit.
+//! It only copies, and passes packets to their reader: other bodies are parsed when a selection is made, so a
+//! run that passes pays little. Faults and operations are kept like the history of a run. Messages and log
+//! lines are kept up to a limit.
 
 use rumormill_node::internal::is_log_file;
 
@@ -25,7 +26,8 @@ use crate::workload::ReadOrWrite;
 
 /// Maximum number of messages and notes that are kept.
 const MAX_TRAFFIC: usize = 100_000;
-/// Maximum total length of their bodies, in bytes. The bodies of operations that are not cited have the same limit.
+/// Maximum total length of their bodies, in bytes.
+/// The bodies of operations that are not cited have the same limit.
 const MAX_TEXT_BYTES: usize = 16 << 20;
 /// Number of messages and notes after each event of a cited operation that are not given up for newer ones.
 const PINNED_AFTER_CITED: usize = 500;
@@ -209,12 +211,14 @@ impl Event {
 }
 
 impl Timeline {
-    /// Creates a timeline for a run whose failure is known. If the run is long, it keeps the events near the failure, not the first ones.
+    /// Creates a timeline for a run whose failure is known.
+    /// If the run is long, it keeps the events near the failure, not the first ones.
     pub fn focused(focus: &Focus) -> Timeline {
         Timeline { focus: Some(focus.clone()), ..Timeline::default() }
     }
 
-    /// Returns false if the end of the run had no room, so that a [`focused`](Timeline::focused) timeline would give a better diagram.
+    /// Returns false if the end of the run had no room, so that a [`focused`](Timeline::focused) timeline
+    /// would give a better diagram.
     pub fn is_complete(&self) -> bool {
         self.full_at.is_none()
     }
@@ -337,8 +341,8 @@ impl Timeline {
         }
     }
 
-    /// Moves the last entry above the lines that its node has just logged. The lines of a step are reported before
-    /// its file operations, but those about a damaged file follow the read.
+    /// Moves the last entry above the lines that its node has just logged. The lines of a step are reported
+    /// before its file operations, but those about a damaged file follow the read.
     fn move_above_lines(&mut self) {
         for index in (1..self.entries.len()).rev() {
             let [.., line, entry] = &mut self.entries[..=index] else { return };

@@ -1,7 +1,8 @@
-//! Draws a selection as lines of text: the time, the lanes with their marks and arrows, and the text of each row.
+//! Draws a selection as lines of text: the time, the lanes with their marks and arrows, and the text of each
+//! row.
 //!
-//! A lane is a solid line while its node runs, a dotted line while the node is paused, and empty while the node is down. If the lanes
-//! leave too little room for the text, each row names its nodes instead.
+//! A lane is a solid line while its node runs, a dotted line while the node is paused, and empty while the
+//! node is down. If the lanes leave too little room for the text, each row names its nodes instead.
 
 use super::fit::{shortened_label, width_of, wrap};
 use super::terminal::{Colour, DiagramStyle, MIN_LINES_FOR_FOOTER};

@@ -1,16 +1,19 @@
-//! Fits the text of a row into a width. It wraps, then drops the fields that a row above has shown, and cuts only as a last resort.
+//! Fits the text of a row into a width.
+//! It wraps, then drops the fields that a row above has shown, and cuts only as a last resort.
 
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 use crate::watch::selection::{Label, Row, Shape};
 
-/// Returns the width of a text in columns. Terminals disagree on sequences such as emoji, so this takes the larger count.
+/// Returns the width of a text in columns.
+/// Terminals disagree on sequences such as emoji, so this takes the larger count.
 pub(super) fn width_of(text: &str) -> usize {
     text.width().max(text.chars().map(|c| c.width().unwrap_or(0)).sum())
 }
 
-/// Returns the label of a row. If it is wider than `width`, fields that are the same in all rows of its type are left to the first.
-/// Any field may be the deciding one, so `width` is all the room that the row may wrap into.
+/// Returns the label of a row. If it is wider than `width`, fields that are the same in all rows of its type
+/// are left to the first. Any field may be the deciding one, so `width` is all the room that the row may wrap
+/// into.
 pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> String {
     let Row { label, shape, .. } = &rows[index];
     let is_same_type = |row: &&Row| matches!(row.shape, Shape::Arrows(_)) && row.label.head == label.head;
@@ -31,7 +34,8 @@ pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> Strin
     if width_of(&shortened) < width_of(&text) { shortened } else { text }
 }
 
-/// Breaks a text into at most `max_lines` lines of at most `width` columns. A text that is too long loses its middle.
+/// Breaks a text into at most `max_lines` lines of at most `width` columns.
+/// A text that is too long loses its middle.
 pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
     let (mut lines, mut rest) = (Vec::new(), text);
     while width_of(rest) > width {
@@ -61,7 +65,8 @@ pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
     lines
 }
 
-/// Returns the most characters that a line takes. Without a limit, a run of characters without width would cost quadratic time.
+/// Returns the most characters that a line takes.
+/// Without a limit, a run of characters without width would cost quadratic time.
 fn max_chars(width: usize) -> usize {
     width.saturating_mul(4)
 }

@@ -11,7 +11,8 @@ pub(super) const MIN_LINES_FOR_FOOTER: usize = 9;
 pub struct DiagramStyle {
     /// Maximum width, in columns.
     pub width: usize,
-    /// Maximum number of lines, with the names of the lanes and the last line. Only cited operations and their calls can exceed it.
+    /// Maximum number of lines, with the names of the lanes and the last line.
+    /// Only cited operations and their calls can exceed it.
     pub lines: usize,
     /// Whether the text has colours.
     pub colour: Colour,

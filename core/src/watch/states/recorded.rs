@@ -9,7 +9,8 @@ use crate::base::text::escape_invisible;
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
 
-/// Maximum size of the states and changes in a recording, in bytes, not counting one earlier state for each node.
+/// Maximum size of the states and changes in a recording, in bytes, not counting one earlier state for each
+/// node.
 const MAX_BYTES: usize = 8 << 20;
 
 /// The state of a node after a handler that has changed it.
@@ -76,7 +77,8 @@ impl RecordedStates {
         states
     }
 
-    /// Returns the first and the last time at which the state of each node is known, in a run that ends at `end`.
+    /// Returns the first and the last time at which the state of each node is known, in a run that ends at
+    /// `end`.
     pub fn period(&self, end: Time) -> [Time; 2] {
         [self.earlier.values().map(|state| state.at).max().unwrap_or(Time::ZERO), self.cut_at.unwrap_or(end)]
     }

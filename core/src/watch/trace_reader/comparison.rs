@@ -7,7 +7,8 @@ use crate::watch::trace::{CHANGE_LOST, DROP_ANSWER, FILE, LOG, PACKET, SPLIT, WA
 
 /// Returns whether two lines describe the same event, regardless of whitespace and the order of keys.
 ///
-/// If either line is in trace format 1, the fields `changes` and `what` are ignored, because that format lacks them.
+/// If either line is in trace format 1, the fields `changes` and `what` are ignored, because that format
+/// lacks them.
 pub fn is_same_event(a: &str, b: &str) -> bool {
     let parse = |line: &str| serde_json::from_str::<Map<String, Json>>(line).ok();
     if a == b {
@@ -29,7 +30,8 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
     a == b
 }
 
-/// Returns whether the line is an [annotation](crate::sim::TraceEvent::is_annotation). Runs are compared without such lines.
+/// Returns whether the line is an [annotation](crate::sim::TraceEvent::is_annotation).
+/// Runs are compared without such lines.
 pub fn is_annotation(line: &str) -> bool {
     let has_kind = |kind| serde_json::from_str::<TraceLine<'_>>(line).is_ok_and(|line| line.kind == kind);
     [LOG, FILE, WAIT, PACKET, CHANGE_LOST, SPLIT]
@@ -37,10 +39,12 @@ pub fn is_annotation(line: &str) -> bool {
         .any(|kind| line.contains(kind) && has_kind(kind))
 }
 
-/// Returns whether the line has a kind of event that the given [engine](crate::sim::ENGINE) version did not yet write to traces.
+/// Returns whether the line has a kind of event that the given [engine](crate::sim::ENGINE) version did not
+/// yet write to traces.
 pub fn is_newer_than(engine: u32, line: &str) -> bool {
     let line = serde_json::from_str::<TraceLine<'_>>(line);
-    // Engine 3 added two events: a dropped answer of a service, and the end of a pause while the node is down.
+    // Engine 3 added two events: a dropped answer of a service, and the end of a pause while the node is
+    // down.
     engine <= 2 && line.is_ok_and(|line| line.kind == DROP_ANSWER || (line.kind == "resume" && line.down))
 }
 
@@ -50,7 +54,8 @@ pub fn is_outside_digest(line: &str) -> bool {
     is_newer_than(2, line)
 }
 
-/// Renames the fields of a line of format 1 to those of the current format. Returns whether the line had format 1.
+/// Renames the fields of a line of format 1 to those of the current format.
+/// Returns whether the line had format 1.
 fn rename_fields_of_format_1(line: &mut Map<String, Json>) -> bool {
     let Some(time) = line.remove("time") else { return false };
     line.insert("at_ns".to_owned(), time);

@@ -81,7 +81,8 @@ pub(super) struct TraceLine<'a> {
 impl TraceLine<'_> {
     /// Converts a line of format 1 to the current format.
     ///
-    /// Format 1 does not record whether a request is a write, so all requests except `read` are taken for writes.
+    /// Format 1 does not record whether a request is a write, so all requests except `read` are taken for
+    /// writes.
     pub(super) fn migrate_from_1(&mut self) {
         for word in [Some(&mut self.kind), self.drop_cause.as_mut()].into_iter().flatten() {
             *word = word.replace('-', "_").into();
@@ -118,7 +119,8 @@ impl TraceLine<'_> {
         }
     }
 
-    /// Passes the event of this line to the observer. Returns `None` if the kind is unknown, or a field is missing or invalid.
+    /// Passes the event of this line to the observer.
+    /// Returns `None` if the kind is unknown, or a field is missing or invalid.
     pub(super) fn replay(&self, observer: &mut dyn Observer) -> Option<()> {
         let time = Time::from_nanos(self.at_ns);
         let (src, dst, drop_cause) = (self.src.as_deref(), self.dst.as_deref(), self.drop_cause.as_deref());
@@ -246,7 +248,8 @@ fn parse_host(name: &str) -> Option<PacketHost> {
     parse_client(name).map(PacketHost::Client).or_else(|| parse_node(name).map(PacketHost::Node))
 }
 
-/// Parses the `why` field of a drop. The cause "cut" also needs `fault`, the index of the fault that cut the link.
+/// Parses the `why` field of a drop.
+/// The cause "cut" also needs `fault`, the index of the fault that cut the link.
 fn parse_cause(why: &str, fault: Option<usize>) -> Option<Cause> {
     use Cause::{Absent, CrashedWhilePaused, Down, Loss, UnderWay, Unread};
     let causes = [Loss, Down, CrashedWhilePaused, Absent, Unread, UnderWay];

@@ -58,7 +58,8 @@ fn describe(values: [Option<&Json>; 2], path: &str) -> [String; 2] {
     }
 }
 
-/// Names an element that only the longer of two lists has. In a set, this says more than the first index at which they differ.
+/// Names an element that only the longer of two lists has.
+/// In a set, this says more than the first index at which they differ.
 fn describe_extra_element(lists: [&[Json]; 2]) -> Option<[String; 2]> {
     let [a, b] = lists;
     let (shorter, longer) = if a.len() < b.len() { (a, b) } else { (b, a) };

@@ -1,10 +1,11 @@
 //! Judge for counters: checks whether the final reads are possible, and creates the figures and the report.
 //!
-//! A final read must show the sum of all acknowledged adds plus any subset of the *indeterminate* adds, which got no response. Maelstrom
-//! requires no more (maelstrom/src/maelstrom/workload/pn_counter.clj).
+//! A final read must show the sum of all acknowledged adds plus any subset of the *indeterminate* adds, which
+//! got no response. Maelstrom requires no more (maelstrom/src/maelstrom/workload/pn_counter.clj).
 //!
-//! The strict verdict also requires that every node answers its final read, and that all final reads agree. It allows a *forgiven* add to
-//! be missing: an add whose node lost its disk before any other node knew the add. It checks earlier reads, too, but allows them to miss adds.
+//! The strict verdict also requires that every node answers its final read, and that all final reads agree.
+//! It allows a *forgiven* add to be missing: an add whose node lost its disk before any other node knew the
+//! add. It checks earlier reads, too, but allows them to miss adds.
 
 use serde::Serialize;
 
@@ -42,7 +43,8 @@ const COUNTER_METRICS: &[Figure] = &[
     Figure::count("silent", "the nodes that did not answer their final read"),
 ];
 
-/// The results of a counter run: the fields that Maelstrom prints, in its order, and in `strict` the details of our strict verdict.
+/// The results of a counter run: the fields that Maelstrom prints, in its order, and in `strict` the details
+/// of our strict verdict.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
@@ -89,14 +91,17 @@ struct Adds {
     /// Adds that a node rejected with a definite error, which means that they had no effect.
     rejected: Vec<i64>,
     forgiven: Vec<ForgivenAdd>,
-    /// Time to reach all nodes, as `(since acknowledgement, since request)`, for each acknowledged add that is neither forgiven nor 0.
+    /// Time to reach all nodes, as `(since acknowledgement, since request)`, for each acknowledged add that
+    /// is neither forgiven nor 0.
     to_all: Vec<(Option<Span>, Option<Span>)>,
-    /// Time from acknowledgement until all nodes had the add, including downtime, for the same adds as `to_all`.
+    /// Time from acknowledgement until all nodes had the add, including downtime, for the same adds as
+    /// `to_all`.
     elapsed: Vec<Option<Span>>,
 }
 
 impl Adds {
-    /// Returns a hint for the error message if rejected adds would explain the final read `value`. Otherwise returns "".
+    /// Returns a hint for the error message if rejected adds would explain the final read `value`.
+    /// Otherwise returns "".
     fn rejected_adds_hint(&self, value: i64) -> &'static str {
         if self.rejected.is_empty() || !self.maelstrom_sums().contains(value) {
             return "";
@@ -105,7 +110,8 @@ impl Adds {
          outcome is unknown"
     }
 
-    /// Groups the adds by outcome, and looks up in `ledger` how long each acknowledged add took to reach all nodes.
+    /// Groups the adds by outcome, and looks up in `ledger` how long each acknowledged add took to reach all
+    /// nodes.
     fn from_history(
         history: &[Entry<Request, Response>],
         ledger: &Ledger,
@@ -136,7 +142,8 @@ impl Adds {
         adds
     }
 
-    /// Returns the sums that Maelstrom accepts in a final read. Maelstrom treats rejected adds as indeterminate.
+    /// Returns the sums that Maelstrom accepts in a final read.
+    /// Maelstrom treats rejected adds as indeterminate.
     fn maelstrom_sums(&self) -> Sums {
         Sums::reachable(self.sum, [&self.indeterminate[..], &self.rejected].concat())
     }
@@ -302,7 +309,8 @@ fn problems(
     problems
 }
 
-/// Adds the adds among `operations` to a citation, if they are few. A sum depends on all of them, so a selection would prove nothing.
+/// Adds the adds among `operations` to a citation, if they are few.
+/// A sum depends on all of them, so a selection would prove nothing.
 pub(super) fn with_adds<'a>(
     citation: Citation,
     operations: impl Iterator<Item = &'a Entry<Request, Response>>,

@@ -1,5 +1,6 @@
-//! Log of which node accepted each add, and when other nodes learned of it. The judge uses it to decide whether a lost add is forgiven.
-//! A *slot* holds the adds of one node. Its *extent* is the running sum of `|delta|` over these adds, and serves as its version number.
+//! Log of which node accepted each add, and when other nodes learned of it. The judge uses it to decide
+//! whether a lost add is forgiven. A *slot* holds the adds of one node. Its *extent* is the running sum of
+//! `|delta|` over these adds, and serves as its version number.
 
 use super::{Event, Slot};
 use crate::base::hash::IndexMap;
@@ -8,7 +9,8 @@ use crate::base::time::{Span, Time};
 use crate::workload::time_to_all::{Arrivals, Uptimes};
 use crate::workload::{DowntimeIndex, EventCollector};
 
-/// Adds of a counter run, grouped by slot. A slot contains the adds that one node accepted until it lost its disk.
+/// Adds of a counter run, grouped by slot.
+/// A slot contains the adds that one node accepted until it lost its disk.
 #[derive(Clone, Debug)]
 pub struct Ledger {
     members: Members,
@@ -26,7 +28,8 @@ pub struct Ledger {
 struct SlotLog {
     /// In the order of their times.
     adds: Vec<AcceptedAdd>,
-    /// The highest extent that any node other than the slot's owner has learned, as `(time, extent)` pairs, ascending in both.
+    /// The highest extent that any node other than the slot's owner has learned, as `(time, extent)` pairs,
+    /// ascending in both.
     replicated: Vec<(Time, u64)>,
     /// For each other node, the length of the prefix of `adds` that it has learned.
     learned_counts: IndexMap<NodeId, usize>,
@@ -99,7 +102,8 @@ impl Ledger {
         }
     }
 
-    /// Records that the slot's owner accepted an add of `delta`. `extent` is the slot's new version: its running sum of `|delta|`.
+    /// Records that the slot's owner accepted an add of `delta`.
+    /// `extent` is the slot's new version: its running sum of `|delta|`.
     pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
         let mut arrivals = Arrivals::new(time);
         if !self.permanently_down.contains(slot.node) {
@@ -108,7 +112,8 @@ impl Ledger {
         self.slots.entry(slot).or_default().adds.push(AcceptedAdd { time, delta, extent, arrivals });
     }
 
-    /// Records that `node` has learned all adds of `slot` up to the version `extent`. Does nothing if `node` owns the slot.
+    /// Records that `node` has learned all adds of `slot` up to the version `extent`.
+    /// Does nothing if `node` owns the slot.
     pub fn learn(&mut self, time: Time, node: NodeId, slot: Slot, extent: u64) {
         let SlotLog { adds, replicated, learned_counts } = self.slots.entry(slot).or_default();
         if node == slot.node {
@@ -129,7 +134,8 @@ impl Ledger {
 
     /// Returns how long an add took to reach all nodes, as `(since acknowledged, since invoked)`.
     ///
-    /// Both durations are `None` if the add never reached all nodes. The result is `None` if `node` reported no such add in that interval.
+    /// Both durations are `None` if the add never reached all nodes.
+    /// The result is `None` if `node` reported no such add in that interval.
     pub fn time_to_all(
         &self,
         node: NodeId,
@@ -145,7 +151,8 @@ impl Ledger {
 
     /// Returns the time from an add's acknowledgement until all nodes had the add, including downtime.
     ///
-    /// Returns `Some(None)` if the add never reached all nodes, and `None` if `node` reported no add of `delta` between the two times.
+    /// Returns `Some(None)` if the add never reached all nodes, and `None` if `node` reported no add of
+    /// `delta` between the two times.
     pub fn elapsed_to_all(
         &self,
         node: NodeId,
@@ -167,9 +174,11 @@ impl Ledger {
         self.slots.iter().filter(move |(slot, _)| slot.node == node).map(|(_, log)| log)
     }
 
-    /// Returns whether `node` lost its disk before an add of `delta` was replicated. `interval` is the add's `(invoked, acknowledged)`.
+    /// Returns whether `node` lost its disk before an add of `delta` was replicated.
+    /// `interval` is the add's `(invoked, acknowledged)`.
     ///
-    /// If the node accepted `delta` twice in that interval, losing either add counts. A wipe at the instant of an add does not lose it.
+    /// If the node accepted `delta` twice in that interval, losing either add counts.
+    /// A wipe at the instant of an add does not lose it.
     pub fn was_wiped_before_replication(
         &self,
         node: NodeId,
@@ -182,7 +191,8 @@ impl Ledger {
 
     crate::former_name!(fell_alone => was_wiped_before_replication(self: &Self, node: NodeId, delta: i64, interval: (Time, Time), wipes: &[(NodeId, Time)]) -> bool);
 
-    /// Returns whether an add of `delta` that `node` accepted in `from..=until` was still unreplicated at the node's next disk wipe.
+    /// Returns whether an add of `delta` that `node` accepted in `from..=until` was still unreplicated at the
+    /// node's next disk wipe.
     pub fn is_lost(
         &self,
         node: NodeId,

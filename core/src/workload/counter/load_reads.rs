@@ -1,5 +1,5 @@
-//! Strict rule for the reads before the cluster has settled. Such a read may miss any add, but it must show the sum of some of the adds
-//! that were requested before it ended and were not rejected.
+//! Strict rule for the reads before the cluster has settled. Such a read may miss any add, but it must show
+//! the sum of some of the adds that were requested before it ended and were not rejected.
 
 use super::figures::{format_ranges, with_adds};
 use super::sums::Sums;

@@ -1,6 +1,7 @@
 //! The set of sums that are possible when it is unknown whether some adds took effect.
 
-/// A set of integers, as sorted disjoint ranges. Both ends are included, and there is a gap between any two ranges.
+/// A set of integers, as sorted disjoint ranges.
+/// Both ends are included, and there is a gap between any two ranges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sums {
     ranges: Vec<(i128, i128)>,
@@ -13,7 +14,8 @@ pub struct Sums {
 const MAX_SUM_RANGES: usize = 1 << 14;
 
 impl Sums {
-    /// Returns every sum of `definite` and a subset of `optional`: 10 and `[1, 5]` give 10, 11, 15 and 16. Costs O(deltas x ranges).
+    /// Returns every sum of `definite` and a subset of `optional`: 10 and `[1, 5]` give 10, 11, 15 and 16.
+    /// Costs O(deltas x ranges).
     pub fn reachable(definite: i128, optional: impl IntoIterator<Item = i64>) -> Sums {
         Sums::from_deltas(definite, optional.into_iter().collect())
     }

@@ -43,7 +43,8 @@ impl<'a> KeyOperations<'a> {
         self.with_sends(citation, &indexes[..indexes.len().min(2)])
     }
 
-    /// Cites the last final poll of a node whose final polls lack the message at `index`, and a poll that has the message.
+    /// Cites the last final poll of a node whose final polls lack the message at `index`, and a poll that has
+    /// the message.
     pub(super) fn cite_missing(&self, final_poll: &Entry, index: usize) -> Citation {
         let mut citation = Citation::of(final_poll.invoked).noting(self.note("lacks", index));
         if let Some(poll) = self.log.message(index).poll {
@@ -59,7 +60,8 @@ impl<'a> KeyOperations<'a> {
             .about_key(key_to_value(self.key))
     }
 
-    /// Cites an operation for each of two `(message index, offset)`. The one that ended later is the offending one.
+    /// Cites an operation for each of two `(message index, offset)`.
+    /// The one that ended later is the offending one.
     fn cite_placements(&self, placements: [(usize, Option<i64>); 2]) -> Citation {
         let mut sightings: Vec<&Entry> =
             placements.into_iter().filter_map(|(index, offset)| self.sighting(index, offset?)).collect();
@@ -68,8 +70,8 @@ impl<'a> KeyOperations<'a> {
         citation.with_all(sightings.iter().map(|operation| operation.invoked))
     }
 
-    /// Cites the send of a message that was never polled, and the last poll that should have returned it. Until the last poll of the run,
-    /// some client could still have seen the message.
+    /// Cites the send of a message that was never polled, and the last poll that should have returned it.
+    /// Until the last poll of the run, some client could still have seen the message.
     fn cite_loss(&self, index: usize) -> Citation {
         let message = self.log.message(index);
         let (Some(send), Some(&offset)) = (message.send, message.offsets.first()) else {

@@ -1,7 +1,8 @@
 //! State of the clients of logs: the keys that each client polls, and the next offset to read for each key.
 //!
-//! The clients copy two quirks of Maelstrom's client. A client polls a new key from offset 0, not from the committed offset.
-//! And a client whose commit was rejected still continues after the messages that it polled.
+//! The clients copy two quirks of Maelstrom's client. A client polls a new key from offset 0, not from the
+//! committed offset. And a client whose commit was rejected still continues after the messages that it
+//! polled.
 
 use super::{Offsets, Request, Response, max_offset};
 use crate::base::hash::IndexMap;
@@ -45,7 +46,8 @@ fn raise_offset(offsets: &mut Offsets, key: &str, min: i64) {
 }
 
 impl ClientSession<Request, Response> for Consumers {
-    /// Replaces the offsets of a poll with those that the client should read next. Other requests stay unchanged.
+    /// Replaces the offsets of a poll with those that the client should read next.
+    /// Other requests stay unchanged.
     fn complete(&mut self, client: ClientId, request: Request, phase: Phase) -> Request {
         let Request::Poll { offsets } = request else { return request };
         let consumer = self.clients.entry(client).or_default();
@@ -61,7 +63,8 @@ impl ClientSession<Request, Response> for Consumers {
         Request::Poll { offsets: consumer.next_offsets.clone() }
     }
 
-    /// Updates the client's next offsets from a response. After a poll that returned messages, the client goes on to commit their offsets.
+    /// Updates the client's next offsets from a response.
+    /// After a poll that returned messages, the client goes on to commit their offsets.
     fn hear(
         &mut self,
         client: ClientId,
@@ -113,7 +116,8 @@ impl ClientSession<Request, Response> for Consumers {
         }
     }
 
-    /// Returns the delay until the client repeats its final poll, or `None` if the client has read all logs to the end or gives up.
+    /// Returns the delay until the client repeats its final poll, or `None` if the client has read all logs
+    /// to the end or gives up.
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span> {
         let start = *self.final_phase_start.get_or_insert(now);
         let consumer = self.clients.get(&client)?;

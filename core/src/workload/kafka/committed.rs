@@ -1,5 +1,5 @@
-//! Strict rule for committed offsets: a node may report an offset as committed only if a client had committed it. A stale offset is
-//! allowed, since it only makes the client reread messages.
+//! Strict rule for committed offsets: a node may report an offset as committed only if a client had committed
+//! it. A stale offset is allowed, since it only makes the client reread messages.
 
 use super::log::KeyLogs;
 use super::{Entry, Request, Response, key_to_value, max_offset, polled_messages};
@@ -13,7 +13,8 @@ use crate::workload::{Citation, Outcome, Problem, RunContext};
 struct Commits {
     /// Maps each offset to the history index of the first attempt to commit it.
     offsets: IndexMap<i64, u64>,
-    /// Unanswered polls, as `(history index, start offset)`. A poll includes a commit, which may cover any offset from the start on.
+    /// Unanswered polls, as `(history index, start offset)`.
+    /// A poll includes a commit, which may cover any offset from the start on.
     unanswered_polls: Vec<(u64, i64)>,
 }
 
@@ -25,7 +26,8 @@ impl Commits {
 
     /// Returns whether a client may have committed `offset` before the history index `before_index`.
     ///
-    /// `is_in_log` says whether some message has this offset. If none has, no unanswered poll can have committed it.
+    /// `is_in_log` says whether some message has this offset.
+    /// If none has, no unanswered poll can have committed it.
     fn may_have_committed(&self, offset: i64, before_index: u64, is_in_log: bool) -> bool {
         let may_cover = |(invoked, start): &(u64, i64)| *invoked < before_index && *start <= offset;
         self.offsets.get(&offset).is_some_and(|invoked| *invoked < before_index)
@@ -91,7 +93,8 @@ fn commits_by_key(history: &[Entry]) -> IndexMap<&str, Commits> {
     commits
 }
 
-/// Returns a hint for two common bugs: reporting 0 or -1 for a key without commits, and reporting the committed offset plus 1.
+/// Returns a hint for two common bugs: reporting 0 or -1 for a key without commits, and reporting the
+/// committed offset plus 1.
 fn bug_hint(commits: &Commits, offset: i64, before_index: u64) -> &'static str {
     let has_commit = commits.offsets.values().any(|invoked| *invoked < before_index);
     let is_committed = |offset| commits.may_have_committed(offset, before_index, true);

@@ -1,8 +1,9 @@
-//! Draws the requests of the kafka workload as Maelstrom does: sends and polls in equal parts, rare changes of the keys that a client
-//! polls, and crashes of clients.
+//! Draws the requests of the kafka workload as Maelstrom does: sends and polls in equal parts, rare changes
+//! of the keys that a client polls, and crashes of clients.
 //!
-//! Each key in use occupies a slot of a pool. The last slot is drawn half of the time, the one before it a quarter of the time, and so on.
-//! When a key has its maximum number of messages, a new key takes over its slot.
+//! Each key in use occupies a slot of a pool. The last slot is drawn half of the time, the one before it a
+//! quarter of the time, and so on. When a key has its maximum number of messages, a new key takes over its
+//! slot.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,8 @@ use crate::workload::{Operation, ReadOrWrite, Workload as _};
 const CRASH_STREAM: u64 = 2;
 /// Maximum time between two crashes of a single client. With n clients, it is divided by n.
 const MAX_CRASH_INTERVAL: Span = Span::from_secs(60);
-/// Maximum number of keys in use. Each key is drawn half as often as the next, so further keys would practically never be drawn.
+/// Maximum number of keys in use.
+/// Each key is drawn half as often as the next, so further keys would practically never be drawn.
 const MAX_ACTIVE_KEYS: u32 = 32;
 
 /// Settings of the load and of the logs.
@@ -174,8 +176,9 @@ impl LogKeyPool {
         }
     }
 
-    /// Draws the keys that a client polls from now on: one random key and, with probability 1/3, all recently written keys.
-    /// Maelstrom adds the keys with unseen messages instead, but those keys are not known before the run.
+    /// Draws the keys that a client polls from now on: one random key and, with probability 1/3, all recently
+    /// written keys. Maelstrom adds the keys with unseen messages instead, but those keys are not known
+    /// before the run.
     fn draw_assign(&mut self, stream: &mut Stream) -> Request {
         let mut keys = vec![self.slots[self.draw_slot(stream)].key];
         let recent_keys = std::mem::take(&mut self.recent_keys);

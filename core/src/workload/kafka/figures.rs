@@ -1,8 +1,8 @@
 //! The judge of the kafka workload: collects the problems of a run, and creates the figures and the report.
 //!
-//! The strict verdict adds two rules to Maelstrom's: no node may invent a message or a committed offset, and every node must show all
-//! acknowledged messages in the end. It relaxes one rule: after a failed poll, the client's next poll may skip messages, because the failed
-//! poll may have returned them.
+//! The strict verdict adds two rules to Maelstrom's: no node may invent a message or a committed offset, and
+//! every node must show all acknowledged messages in the end. It relaxes one rule: after a failed poll, the
+//! client's next poll may skip messages, because the failed poll may have returned them.
 
 use super::citations::KeyOperations;
 use super::descriptions::describe;
@@ -57,14 +57,16 @@ pub(super) const METRICS: &[Figure] = &[
     ),
 ];
 
-/// The findings that count as problems in the strict verdict. `forgiven_count` counts the lost messages that do not.
+/// The findings that count as problems in the strict verdict.
+/// `forgiven_count` counts the lost messages that do not.
 struct StrictFindings<'a> {
     findings: Vec<&'a Finding<'a>>,
     forgiven_count: u64,
 }
 
 impl<'a> StrictFindings<'a> {
-    /// Keeps the findings that count in the strict verdict. Forgives a lost message if its node lost its disk just after acknowledging it.
+    /// Keeps the findings that count in the strict verdict.
+    /// Forgives a lost message if its node lost its disk just after acknowledging it.
     fn new(findings: &'a [Finding<'a>], logs: &KeyLogs<'_>, run_context: &RunContext<'_>) -> Self {
         let wipes = run_context.disk_losses();
         let mut strict = StrictFindings { findings: Vec::new(), forgiven_count: 0 };
@@ -85,7 +87,8 @@ impl<'a> StrictFindings<'a> {
         self.findings.iter().filter(|finding| kinds.contains(&finding.kind)).count() as u64
     }
 
-    /// Describes each finding in a sentence, worst kinds first. A lost message appears only once, even if it breaks two rules.
+    /// Describes each finding in a sentence, worst kinds first.
+    /// A lost message appears only once, even if it breaks two rules.
     fn problems(
         &self,
         history: &'a [Entry],
@@ -97,7 +100,8 @@ impl<'a> StrictFindings<'a> {
         let (mut problems, mut lost_writes) = (Vec::new(), IndexSet::default());
         for finding in findings {
             let message = (finding.key, finding.indexes[0]);
-            // `LostWrite` sorts before `Unseen`, so `lost_writes` is complete when the loop reaches the first `Unseen`.
+            // `LostWrite` sorts before `Unseen`, so `lost_writes` is complete when the loop reaches the first
+            // `Unseen`.
             if finding.kind == LogAnomaly::LostWrite {
                 lost_writes.insert(message);
             } else if finding.kind == LogAnomaly::Unseen && lost_writes.contains(&message) {
@@ -113,7 +117,8 @@ impl<'a> StrictFindings<'a> {
 
 /// The nodes that fail the check of the final polls, which clients send after the cluster has settled.
 struct FinalPolls<'a> {
-    /// The last final poll of each node whose final polls lack messages, by node, with the missing messages as `(key, message index)`.
+    /// The last final poll of each node whose final polls lack messages, by node, with the missing messages
+    /// as `(key, message index)`.
     behind: Vec<(&'a Entry, Vec<(&'a str, usize)>)>,
     /// Surviving nodes that did not answer their final poll.
     silent: Vec<NodeId>,

@@ -1,7 +1,7 @@
 //! Consumer lag: the age, at the start of a poll, of the first message that the poll did not return.
 //!
-//! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). The age of a message starts when any client first receives the
-//! message's offset, or a later offset of the same log.
+//! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). The age of a message starts when any
+//! client first receives the message's offset, or a later offset of the same log.
 
 use super::{Entry, Request, Response, max_offset, polled_messages};
 use crate::base::hash::IndexMap;
@@ -9,7 +9,8 @@ use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 use crate::workload::Outcome;
 
-/// How stale a poll was for one key: the age, when the poll began, of the first message that it did not return.
+/// How stale a poll was for one key: the age, when the poll began, of the first message that it did not
+/// return.
 pub(super) struct Lag<'a> {
     pub(super) polled_at: Time,
     pub(super) client: ClientId,

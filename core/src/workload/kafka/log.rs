@@ -1,6 +1,8 @@
-//! Everything that clients learned about each log: the offset of each message, which client sent it, and which poll showed it.
+//! Everything that clients learned about each log: the offset of each message, which client sent it, and
+//! which poll showed it.
 //!
-//! Offsets may have gaps, so messages are compared by *rank*: their position among the used offsets. This module applies no rule.
+//! Offsets may have gaps, so messages are compared by *rank*: their position among the used offsets.
+//! This module applies no rule.
 
 use super::{Entry, Request, Response, polled_messages};
 use crate::base::hash::IndexMap;
@@ -14,11 +16,14 @@ pub(super) struct KeyLogs<'a>(IndexMap<&'a str, KeyLog<'a>>);
 /// Everything that is known about the log of one key.
 #[derive(Default)]
 pub(super) struct KeyLog<'a> {
-    /// The distinct messages, in order of first appearance in the history. A *message index* is an index into this map.
+    /// The distinct messages, in order of first appearance in the history.
+    /// A *message index* is an index into this map.
     messages: IndexMap<&'a Value, LogMessage<'a>>,
-    /// Each distinct `(offset, message index)` that clients saw, sorted by offset. A correct log has one message per offset.
+    /// Each distinct `(offset, message index)` that clients saw, sorted by offset.
+    /// A correct log has one message per offset.
     placements: Vec<(i64, usize)>,
-    /// The log without gaps: for each used offset in ascending order, the index of the first message seen there.
+    /// The log without gaps: for each used offset in ascending order, the index of the first message seen
+    /// there.
     ranked: Vec<usize>,
     /// Whether any poll response has this key, even with an empty list.
     pub(super) is_polled: bool,
@@ -33,9 +38,11 @@ pub(super) struct LogMessage<'a> {
     pub(super) poll: Option<&'a Entry>,
     /// Offsets at which clients saw the message. In a correct log there is only one.
     pub(super) offsets: Vec<i64>,
-    /// Like `all_ranks`, but only over the offsets at which this message was the first one seen. The two differ only if offsets collide.
+    /// Like `all_ranks`, but only over the offsets at which this message was the first one seen.
+    /// The two differ only if offsets collide.
     pub(super) owned_ranks: Option<(usize, usize)>,
-    /// Lowest and highest rank of the message's offsets. The rank is the position among the used offsets: 3, 7, 9 have the ranks 0, 1, 2.
+    /// Lowest and highest rank of the message's offsets.
+    /// The rank is the position among the used offsets: 3, 7, 9 have the ranks 0, 1, 2.
     pub(super) all_ranks: Option<(usize, usize)>,
 }
 
@@ -103,7 +110,8 @@ impl<'a> KeyLog<'a> {
         }
     }
 
-    /// Numbers the used offsets 0, 1, 2, ... (their ranks), and records the lowest and highest rank of each message.
+    /// Numbers the used offsets 0, 1, 2, ... (their ranks), and records the lowest and highest rank of each
+    /// message.
     fn assign_ranks(&mut self) {
         let widen_range = |range: &mut Option<(usize, usize)>, rank| {
             *range = Some((range.map_or(rank, |(first, _)| first), rank));
@@ -121,7 +129,8 @@ impl<'a> KeyLog<'a> {
         self.messages.values().enumerate()
     }
 
-    /// For each offset at which clients saw several messages, returns the offset and the indexes of these messages.
+    /// For each offset at which clients saw several messages, returns the offset and the indexes of these
+    /// messages.
     pub(super) fn offset_collisions(&self) -> impl Iterator<Item = (i64, Vec<usize>)> {
         let collisions =
             self.placements.chunk_by(|a, b| a.0 == b.0).filter(|same_offset| same_offset.len() > 1);
@@ -143,8 +152,8 @@ impl<'a> KeyLog<'a> {
         value
     }
 
-    /// Returns how many log positions the message `to` is after the message `from`, ignoring gaps between offsets.
-    /// Returns 1, as for adjacent messages, if the position of either message is unknown.
+    /// Returns how many log positions the message `to` is after the message `from`, ignoring gaps between
+    /// offsets. Returns 1, as for adjacent messages, if the position of either message is unknown.
     pub(super) fn distance(&self, from: usize, to: usize) -> i64 {
         match (self.messages[from].owned_ranks, self.messages[to].owned_ranks) {
             (Some((_, from)), Some((_, to))) => to as i64 - from as i64,
@@ -152,7 +161,8 @@ impl<'a> KeyLog<'a> {
         }
     }
 
-    /// Returns the indexes of the messages that lie strictly between the messages `from` and `to` in log order.
+    /// Returns the indexes of the messages that lie strictly between the messages `from` and `to` in log
+    /// order.
     pub(super) fn messages_between(&self, from: usize, to: usize) -> &[usize] {
         match (self.messages[from].owned_ranks, self.messages[to].owned_ranks) {
             (Some((_, from)), Some((_, to))) if from < to => &self.ranked[from + 1..to],
@@ -160,7 +170,8 @@ impl<'a> KeyLog<'a> {
         }
     }
 
-    /// Returns the furthest log position of any polled message, ignoring gaps. A duplicated message counts at its first position.
+    /// Returns the furthest log position of any polled message, ignoring gaps.
+    /// A duplicated message counts at its first position.
     pub(super) fn max_polled_rank(&self) -> Option<usize> {
         let polled = self.messages.values().filter(|message| message.poll.is_some());
         polled.filter_map(|message| message.all_ranks.map(|(first, _)| first)).max()

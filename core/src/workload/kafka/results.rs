@@ -82,7 +82,8 @@ struct Unseen {
     messages: IndexMap<String, Vec<Value>>,
 }
 
-/// Returns Maelstrom's verdict: unknown if Maelstrom's checker would crash, otherwise fail if it has any finding or an empty graph.
+/// Returns Maelstrom's verdict: unknown if Maelstrom's checker would crash, otherwise fail if it has any
+/// finding or an empty graph.
 pub(super) fn maelstrom_verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>, history: &[Entry]) -> Verdict {
     if checker_crash_reason(findings, logs).is_some() {
         return Verdict::Unknown;
@@ -116,7 +117,8 @@ pub(super) fn maelstrom_reason(
     Some(reason.to_owned())
 }
 
-/// Returns why Maelstrom's checker would crash, if it would: a poll showed a message that nobody sent, or all polls of a key were empty.
+/// Returns why Maelstrom's checker would crash, if it would: a poll showed a message that nobody sent, or all
+/// polls of a key were empty.
 fn checker_crash_reason(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Option<String> {
     if let Some(invented) = findings.iter().find(|finding| finding.kind == LogAnomaly::Invented) {
         return Some(describe(invented, logs.log(invented.key)));

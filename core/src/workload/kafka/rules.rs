@@ -2,8 +2,9 @@
 //!
 //! Rules about several sends in one operation are left out, because this workload has no such operations.
 //!
-//! No dependency graph is needed. Maelstrom's graph has only two kinds of edges: from a send to the polls that show its message, and
-//! real-time order. So every cycle contains a message that was polled before it was sent, and it suffices to look for such a message.
+//! No dependency graph is needed. Maelstrom's graph has only two kinds of edges: from a send to the polls
+//! that show its message, and real-time order. So every cycle contains a message that was polled before it
+//! was sent, and it suffices to look for such a message.
 
 use super::log::{KeyLog, KeyLogs, LogMessage};
 use super::{Entry, Request, polled_messages};
@@ -87,7 +88,8 @@ impl LogAnomaly {
 pub(super) struct Finding<'a> {
     pub(super) kind: LogAnomaly,
     pub(super) key: &'a str,
-    /// Indexes of the affected messages in the key's [`KeyLog`], in log order or in the order in which a client saw them.
+    /// Indexes of the affected messages in the key's [`KeyLog`], in log order or in the order in which a
+    /// client saw them.
     pub(super) indexes: Vec<usize>,
     /// The operation that shows the violation, if it is a single one.
     pub(super) operation: Option<&'a Entry>,
@@ -100,7 +102,8 @@ pub(super) struct Finding<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum CountsIn {
     Both,
-    /// Only Maelstrom's verdict, because it may be a false alarm: for example, a failed poll may have returned the skipped messages.
+    /// Only Maelstrom's verdict, because it may be a false alarm: for example, a failed poll may have
+    /// returned the skipped messages.
     Maelstrom,
     /// Only the strict verdict, because Maelstrom's checker does not notice the violation.
     Strict,
@@ -128,7 +131,8 @@ pub(super) fn find_violations<'a>(history: &'a [Entry], logs: &KeyLogs<'a>) -> V
 }
 
 /// Reproduces a false positive of Maelstrom's checker.
-/// If a key first appears in the last successful operation, and that operation is a poll, Maelstrom reports its messages as unseen.
+/// If a key first appears in the last successful operation, and that operation is a poll, Maelstrom reports
+/// its messages as unseen.
 fn mimic_false_positive<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
     let is_acknowledged = |op: &&Entry| {
         matches!(op.request, Request::Send { .. } | Request::Poll { .. })
@@ -154,8 +158,8 @@ fn mimic_false_positive<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: 
     }
 }
 
-/// Returns whether Maelstrom's dependency graph has no edge, which makes a history invalid there: no poll shows a message, and no send or
-/// poll began after another one had succeeded.
+/// Returns whether Maelstrom's dependency graph has no edge, which makes a history invalid there: no poll
+/// shows a message, and no send or poll began after another one had succeeded.
 pub(super) fn is_graph_empty(history: &[Entry]) -> bool {
     let ops =
         || history.iter().filter(|op| matches!(op.request, Request::Send { .. } | Request::Poll { .. }));
@@ -210,9 +214,11 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
 struct ClientCursors<'a> {
     last_polled: IndexMap<&'a str, usize>,
     last_sent: IndexMap<&'a str, usize>,
-    /// Keys whose cursor may be out of date. A failed poll may have returned messages and failed only in its commit.
+    /// Keys whose cursor may be out of date.
+    /// A failed poll may have returned messages and failed only in its commit.
     uncertain_keys: IndexSet<&'a str>,
-    /// Keys for which the last poll returned no messages. Maelstrom's checker then misses a skip or rewind at the start of the next poll.
+    /// Keys for which the last poll returned no messages.
+    /// Maelstrom's checker then misses a skip or rewind at the start of the next poll.
     empty_keys: IndexSet<&'a str>,
 }
 
@@ -257,7 +263,8 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
 
 impl<'a> ClientCursors<'a> {
     /// Reports where a poll skips messages or goes backwards, and advances the cursors.
-    /// Each message is compared with its predecessor. The predecessor of the first message is the last message of the client's previous poll.
+    /// Each message is compared with its predecessor.
+    /// The predecessor of the first message is the last message of the client's previous poll.
     fn check_poll(&mut self, op: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
         for (key, messages) in polled_messages(op).into_iter().flatten() {
             let log = logs.log(key);
@@ -297,7 +304,8 @@ impl<'a> ClientCursors<'a> {
     }
 }
 
-/// Returns the messages that some poll returned but `final_polls` lack, as `(key, message index)`. Ignores rejected and invented messages.
+/// Returns the messages that some poll returned but `final_polls` lack, as `(key, message index)`.
+/// Ignores rejected and invented messages.
 pub(super) fn missing_messages<'a>(final_polls: &[&'a Entry], logs: &KeyLogs<'a>) -> Vec<(&'a str, usize)> {
     let mut seen_by_key: IndexMap<&str, Vec<bool>> = IndexMap::default();
     for poll in final_polls {

@@ -13,8 +13,8 @@ use crate::workload::{HistoryIndex, Metric, Phase, ReadOrWrite, Reason, Verdict}
 
 mod definition;
 
-/// Parses a history with one operation per line. Each begins 10 ms after the previous one and takes 1 ms, unless the line gives
-/// other times.
+/// Parses a history with one operation per line.
+/// Each begins 10 ms after the previous one and takes 1 ms, unless the line gives other times.
 ///
 /// ```text
 /// c0 n0 send k 1 = 0           message 1 is appended to the log of k, and acknowledged with offset 0

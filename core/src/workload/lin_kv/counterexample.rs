@@ -1,16 +1,18 @@
 //! Shrinks a non-linearizable history to a minimal counterexample.
 //!
-//! The counterexample keeps only the operations that the contradiction needs: making any one of them optional would allow a linearization.
-//! To help the reader, the writes of the values that these operations read are then added. This module creates no text.
+//! The counterexample keeps only the operations that the contradiction needs: making any one of them optional
+//! would allow a linearization. To help the reader, the writes of the values that these operations read are
+//! then added. This module creates no text.
 
 use super::register::{Certainty, Linearization, NULL, Op, search};
 use crate::base::sort::ColdSort as _;
 
-/// Maximum number of steps of each search. If a search gives up, the result keeps an operation that might be unnecessary.
+/// Maximum number of steps of each search.
+/// If a search gives up, the result keeps an operation that might be unnecessary.
 const MAX_MINIMIZE_STEPS: u64 = 50_000;
 
-/// Returns a minimal counterexample to linearizability, as indexes into `ops` in invocation order. `failing_op` is the index of the operation
-/// that could not be linearized.
+/// Returns a minimal counterexample to linearizability, as indexes into `ops` in invocation order.
+/// `failing_op` is the index of the operation that could not be linearized.
 pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     let Some(end) = ops[failing_op].ended else { return vec![failing_op] };
     let is_candidate =
@@ -28,7 +30,8 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     candidates.truncate(prefix_len.unwrap_or(0));
     let mut conflict = vec![failing_op];
     while !candidates.is_empty() && !contradicts(&conflict, &[]) {
-        // Binary search for the shortest prefix of `candidates` that breaks linearizability. Its last operation is part of the conflict.
+        // Binary search for the shortest prefix of `candidates` that breaks linearizability.
+        // Its last operation is part of the conflict.
         let (mut low, mut high) = (0, candidates.len());
         while high - low > 1 {
             let middle = usize::midpoint(low, high);
@@ -43,7 +46,8 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     with_writers(ops, conflict)
 }
 
-/// Returns whether the history up to position `end` has no linearization, even if only the operations in `required` must take effect.
+/// Returns whether the history up to position `end` has no linearization, even if only the operations in
+/// `required` must take effect.
 fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
     let make_optional = |(index, op): (usize, &Op)| match required.contains(&index) {
         true => Some(*op),
@@ -57,8 +61,8 @@ fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
     matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
 
-/// For each value that an operation in `conflict` read, adds the latest possible writer, unless `conflict` already has a writer.
-/// `conflict` holds indexes into `ops`. The result is sorted by invocation.
+/// For each value that an operation in `conflict` read, adds the latest possible writer, unless `conflict`
+/// already has a writer. `conflict` holds indexes into `ops`. The result is sorted by invocation.
 fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
     for reader in conflict.clone() {
         let Some(observed) = ops[reader].action.required_value().filter(|value| *value != NULL) else {
@@ -78,8 +82,8 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
     conflict
 }
 
-/// Returns whether the value that `ops[index]` read can be explained: it is null, or a write of it began before the read ended.
-/// Also true if the operation read nothing.
+/// Returns whether the value that `ops[index]` read can be explained: it is null, or a write of it began
+/// before the read ended. Also true if the operation read nothing.
 pub(super) fn was_ever_written(ops: &[Op], index: usize) -> bool {
     let Some(observed) = ops[index].action.required_value() else { return true };
     let is_writer = |(candidate, op): (usize, &Op)| {

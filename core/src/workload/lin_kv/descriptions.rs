@@ -1,6 +1,7 @@
 //! Describes why a key is not linearizable: the impossible response, and what contradicts it.
 //!
-//! A history knows the node to which a request was sent, but another node may have answered it. So the texts say "via n0".
+//! A history knows the node to which a request was sent, but another node may have answered it.
+//! So the texts say "via n0".
 
 use super::counterexample::{minimal_conflict, was_ever_written};
 use super::keys::{KeyHistory, is_missing_key_error, is_refused_cas};
@@ -15,8 +16,8 @@ use crate::workload::{Entry, Outcome, Problem, RunContext};
 /// Maximum number of other operations that a problem lists.
 const MAX_LISTED_OPS: usize = 4;
 
-/// Explains why a key's history is not linearizable. `failing_op` is the index of the operation that could not be linearized, and
-/// `rejected` are the rejected updates of the key.
+/// Explains why a key's history is not linearizable. `failing_op` is the index of the operation that could
+/// not be linearized, and `rejected` are the rejected updates of the key.
 pub(super) fn describe_violation(
     history: &KeyHistory<'_>,
     failing_op: usize,
@@ -35,7 +36,8 @@ pub(super) fn describe_violation(
     run_context.cite(problem, || proof::cite(history, failing_op, &conflict, rejected))
 }
 
-/// Describes a response with a value that was never written. Also returns the last rejected request to write it.
+/// Describes a response with a value that was never written.
+/// Also returns the last rejected request to write it.
 fn describe_invention<'a>(
     history: &KeyHistory<'_>,
     failing_op: usize,
@@ -69,7 +71,8 @@ fn written_value(request: &Request) -> Option<&Value> {
     }
 }
 
-/// Describes the impossible response, and the operation that directly contradicts it. If there is none, lists the whole conflict.
+/// Describes the impossible response, and the operation that directly contradicts it.
+/// If there is none, lists the whole conflict.
 fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[usize]) -> String {
     let (ops, failing) = (&history.ops, history.ops[failing_op]);
     let others: Vec<usize> = conflict.iter().copied().filter(|op| *op != failing_op).collect();

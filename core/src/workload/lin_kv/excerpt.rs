@@ -1,7 +1,8 @@
 //! Proves a violation from a short part of a long history.
 //!
-//! To refute a whole history, the search must try every order from its start. An *excerpt* may start with any value that was written before
-//! it. So it has an order if the history has one, and an excerpt without an order refutes the history.
+//! To refute a whole history, the search must try every order from its start. An *excerpt* may start with any
+//! value that was written before it. So it has an order if the history has one, and an excerpt without an
+//! order refutes the history.
 
 use super::register::{Certainty, Linearization, Op, RegisterAction, search};
 use crate::base::hash::IndexSet;
@@ -13,7 +14,8 @@ const EXCERPT_ENDS: [usize; 5] = [16, 64, 256, 1_024, 4_096];
 /// Operations in the order of invocation, each with its index in the whole history.
 type Excerpt = Vec<(usize, Op)>;
 
-/// Looks for an excerpt that ends with `last_op` and has no order. Also returns the position in it of the operation that fits nowhere.
+/// Looks for an excerpt that ends with `last_op` and has no order.
+/// Also returns the position in it of the operation that fits nowhere.
 pub(super) fn find_contradiction(ops: &[Op], last_op: usize, max_steps: u64) -> Option<(Excerpt, usize)> {
     let until = ops[last_op].ended?;
     let mut ends: Vec<u64> = ops.iter().filter_map(|op| op.ended).filter(|ended| *ended <= until).collect();
@@ -33,7 +35,8 @@ pub(super) fn find_contradiction(ops: &[Op], last_op: usize, max_steps: u64) -> 
     refute(&|excerpt| excerpt).or_else(|| refute(&|excerpt| with_one_reader(excerpt, last_op)))
 }
 
-/// Drops what all operations but one have read. Many updates without a response can explain reads in too many ways to try them all.
+/// Drops what all operations but one have read.
+/// Many updates without a response can explain reads in too many ways to try them all.
 pub(super) fn with_one_reader(mut excerpt: Excerpt, reader: usize) -> Excerpt {
     excerpt.retain(|(index, op)| *index == reader || !op.action.is_read_only());
     for (_, op) in excerpt.iter_mut().filter(|(index, _)| *index != reader) {
@@ -42,7 +45,8 @@ pub(super) fn with_one_reader(mut excerpt: Excerpt, reader: usize) -> Excerpt {
     excerpt
 }
 
-/// Returns the excerpt between two positions of the history. Updates that cross one of them become optional, and such reads are left out.
+/// Returns the excerpt between two positions of the history.
+/// Updates that cross one of them become optional, and such reads are left out.
 pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
     let optional = |op: &Op, ended| Op { ended, certainty: Certainty::Indeterminate, ..*op };
     let (mut excerpt, mut past) = (Excerpt::new(), Vec::new());
@@ -66,7 +70,8 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
             RegisterAction::Write(_) => {}
         }
     }
-    // An optional write for each value that the excerpt may start with. One of them stands for all values that no operation compares with.
+    // An optional write for each value that the excerpt may start with.
+    // One of them stands for all values that no operation compares with.
     let mut initial = IndexSet::default();
     for (index, op) in past.into_iter().rev() {
         let Some(value) = op.action.written_value() else { continue };

@@ -1,8 +1,10 @@
-//! Judge for the key-value store: checks whether each key was a linearizable register, and creates the figures and the report.
+//! Judge for the key-value store: checks whether each key was a linearizable register, and creates the
+//! figures and the report.
 //!
-//! Maelstrom's judge (maelstrom/src/maelstrom/workload/lin_kv.clj, with Knossos) accepts a read of null at any time. The strict verdict
-//! accepts null only if the key was not written yet, or if a client wrote null. A key-does-not-exist error counts as a read of null.
-//! Maelstrom also ignores a refused compare-and-set. For the strict verdict it is an observation of the key.
+//! Maelstrom's judge (maelstrom/src/maelstrom/workload/lin_kv.clj, with Knossos) accepts a read of null at
+//! any time. The strict verdict accepts null only if the key was not written yet, or if a client wrote null.
+//! A key-does-not-exist error counts as a read of null. Maelstrom also ignores a refused compare-and-set. For
+//! the strict verdict it is an observation of the key.
 
 use serde::Serialize;
 
@@ -19,9 +21,11 @@ use crate::workload::problem_kind::ProblemKind;
 use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{Citation, Entry, Figure, Judged, Metric, Outcome, Problem, RunContext, Verdict};
 
-/// Maximum number of steps without progress in the search for a linearization of one key. They take about one second and 200 MB.
+/// Maximum number of steps without progress in the search for a linearization of one key.
+/// They take about one second and 200 MB.
 const MAX_SEARCH_STEPS: u64 = 1_000_000;
-/// Maximum number of operations of a key whose violation is explained from all of them. An explanation takes many searches.
+/// Maximum number of operations of a key whose violation is explained from all of them.
+/// An explanation takes many searches.
 const MAX_EXPLAINED_OPS: usize = 2_000;
 
 /// Figures for which the scenario key `expect` may set bounds.
@@ -58,7 +62,8 @@ pub(super) const METRICS: &[Figure] = &[
     ),
 ];
 
-/// Figures of a run. All fields but `strict` are Maelstrom's results, with the names that Maelstrom gives them.
+/// Figures of a run.
+/// All fields but `strict` are Maelstrom's results, with the names that Maelstrom gives them.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
@@ -78,7 +83,8 @@ struct KeyResult {
 #[derive(Clone, Debug, Serialize)]
 struct Linearizable {
     valid: Validity,
-    /// One possible final value of the register, or none if the key is not linearizable. Maelstrom lists up to ten.
+    /// One possible final value of the register, or none if the key is not linearizable.
+    /// Maelstrom lists up to ten.
     configs: Vec<KnossosConfig>,
 }
 
@@ -120,8 +126,8 @@ enum KeyCheck {
     Undecided(Problem),
 }
 
-/// Checks one key, with at most `max_steps` steps in each search. Returns the strict result and Maelstrom's verdict, and a possible final
-/// value if there is one.
+/// Checks one key, with at most `max_steps` steps in each search.
+/// Returns the strict result and Maelstrom's verdict, and a possible final value if there is one.
 fn check_key(
     history: &KeyHistory<'_>,
     max_steps: u64,
@@ -131,7 +137,8 @@ fn check_key(
     if let Linearization::Valid(value) = with_refusals {
         return (KeyCheck::Linearizable, Verdict::Pass, Some(history.value(value).clone()));
     }
-    // Maelstrom's verdict needs this search. It also has fewer choices, and its counterexamples are easier to follow.
+    // Maelstrom's verdict needs this search.
+    // It also has fewer choices, and its counterexamples are easier to follow.
     let plain = history.without_refusals();
     let has_refusals = history.entries.iter().any(|entry| is_refused_cas(entry));
     let without_refusals = if has_refusals { search_twice(&plain.ops, max_steps) } else { with_refusals };
@@ -184,7 +191,8 @@ fn maelstrom_verdict(history: &KeyHistory<'_>, max_steps: u64) -> Verdict {
     }
 }
 
-/// Returns the name of a key in the results: its JSON text. A string loses its quotes, unless one of `all_texts` then has the same name.
+/// Returns the name of a key in the results: its JSON text.
+/// A string loses its quotes, unless one of `all_texts` then has the same name.
 fn result_name(key: &Value, all_texts: &IndexSet<String>) -> String {
     let text = key.text();
     let unquoted = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));

@@ -1,10 +1,11 @@
-//! Draws the requests of the lin-kv workload. Clients form groups, and all clients of a group use the same key at different nodes.
+//! Draws the requests of the lin-kv workload.
+//! Clients form groups, and all clients of a group use the same key at different nodes.
 //!
-//! As in Maelstrom, a group has two clients for each node: a reader, and a writer that also sends compare-and-sets. Left-over clients
-//! send all kinds of requests, in the same proportions as a full group.
+//! As in Maelstrom, a group has two clients for each node: a reader, and a writer that also sends
+//! compare-and-sets. Left-over clients send all kinds of requests, in the same proportions as a full group.
 //!
-//! Maelstrom gives a group a new key when too many of its requests got no response. Here all requests are drawn before the run, so a group
-//! gets a new key after a fixed number of requests.
+//! Maelstrom gives a group a new key when too many of its requests got no response.
+//! Here all requests are drawn before the run, so a group gets a new key after a fixed number of requests.
 
 use super::{LinKv, Request};
 use crate::base::id::Members;
@@ -27,11 +28,13 @@ enum Role {
     Any,
 }
 
-/// Draws the operations of a run. Each group of clients shares a key, which is replaced after [`REQUESTS_PER_KEY`] requests.
+/// Draws the operations of a run.
+/// Each group of clients shares a key, which is replaced after [`REQUESTS_PER_KEY`] requests.
 pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
     let group_size = 2 * members.id_count();
     let group_count = (clients / group_size).max(1);
-    // First draw only random numbers, equally many for each operation, so that later draws do not depend on a client's role.
+    // First draw only random numbers, equally many for each operation, so that later draws do not depend on a
+    // client's role.
     let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
     let mut key_request_counts = vec![0; group_count as usize];
     let mut keys: Vec<i64> = (0..i64::from(group_count)).collect();

@@ -1,7 +1,9 @@
-//! Converts the history of each key into input for the linearizability checker: operations on one register, with interned values.
+//! Converts the history of each key into input for the linearizability checker: operations on one register,
+//! with interned values.
 //!
-//! Error 20 shows that the key held null, and error 22 of a compare-and-set that it held another value than the expected one. Other failed
-//! operations are left out. A write without a response may have taken effect at any time after its invocation, or never.
+//! Error 20 shows that the key held null, and error 22 of a compare-and-set that it held another value than
+//! the expected one. Other failed operations are left out. A write without a response may have taken effect
+//! at any time after its invocation, or never.
 
 use super::register::{Certainty, NULL, Op, RegisterAction};
 use super::{Request, Response};
@@ -53,7 +55,8 @@ impl<'a> KeyHistory<'a> {
             }
             (Request::Cas { from, .. }, outcome) if is_error(outcome, ErrorCode::PreconditionFailed) => {
                 match self.intern(from) {
-                    // A store may distinguish a missing key from one that holds null, so it may refuse this request in any state.
+                    // A store may distinguish a missing key from one that holds null, so it may refuse this
+                    // request in any state.
                     NULL => return,
                     from => RegisterAction::Differs(from),
                 }

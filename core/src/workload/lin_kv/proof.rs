@@ -1,4 +1,5 @@
-//! The evidence for a key that is not linearizable: the operations in conflict, and the end of the longest legal order.
+//! The evidence for a key that is not linearizable: the operations in conflict, and the end of the longest
+//! legal order.
 
 use super::keys::KeyHistory;
 use super::register::{Linearization, NULL, longest_order, search};
@@ -13,7 +14,8 @@ const MAX_CITED_REJECTIONS: usize = 8;
 /// Maximum number of steps of the search that checks whether a violation depends on later rejections.
 const MAX_RECHECK_STEPS: u64 = 100_000;
 
-/// Cites the operations in `conflict`, among which `failing_op` fits nowhere. `rejected` are the rejected updates of the key.
+/// Cites the operations in `conflict`, among which `failing_op` fits nowhere.
+/// `rejected` are the rejected updates of the key.
 pub(super) fn cite(
     history: &KeyHistory<'_>,
     failing_op: usize,
@@ -36,7 +38,8 @@ pub(super) fn cite(
     citation.with_all(decisive_rejections(history, failing, rejected))
 }
 
-/// Returns the updates that were rejected after `failing` had ended, if it would have been legal had they taken effect.
+/// Returns the updates that were rejected after `failing` had ended, if it would have been legal had they
+/// taken effect.
 fn decisive_rejections(
     history: &KeyHistory<'_>,
     failing: &Entry<Request, Response>,
@@ -58,7 +61,8 @@ fn decisive_rejections(
         let keys = KeyHistory::split_by_key(&entries);
         keys.iter().all(|key| !matches!(search(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
     };
-    // The number of rejections that must be known is the first index from which on the remaining ones explain nothing.
+    // The number of rejections that must be known is the first index from which on the remaining ones explain
+    // nothing.
     let starts: Vec<usize> = (0..late.len()).collect();
     late.truncate(starts.partition_point(|start| is_legal_if_open(&late[*start..])));
     late.iter().rev().take(MAX_CITED_REJECTIONS).map(|entry| entry.invoked).collect()

@@ -49,7 +49,8 @@ impl RegisterAction {
         }
     }
 
-    /// Returns whether the operation never changes the register: a read, or a compare-and-set that was refused or has two equal values.
+    /// Returns whether the operation never changes the register: a read, or a compare-and-set that was
+    /// refused or has two equal values.
     pub(super) fn is_read_only(self) -> bool {
         self.written_value().is_none_or(|value| self.required_value() == Some(value))
     }
@@ -138,7 +139,8 @@ impl Object for Register<'_> {
     }
 }
 
-/// Adds each value that `actions` can turn into a value in `needed`. For example, if 3 is needed, `Cas(1, 2)` and `Cas(2, 3)` add 2 and 1.
+/// Adds each value that `actions` can turn into a value in `needed`.
+/// For example, if 3 is needed, `Cas(1, 2)` and `Cas(2, 3)` add 2 and 1.
 fn add_predecessors(needed: &mut Vec<u32>, actions: &[RegisterAction]) {
     loop {
         let writers = actions.iter().filter(|action| action.writes_one_of(needed));

@@ -1,7 +1,7 @@
 //! The best search paths to a state, as a Pareto frontier. This module knows no object.
 //!
-//! Path A *dominates* path B if A has placed a superset of B's reads, and has used a subset of B's optional updates. Every continuation of
-//! B is then also possible from A.
+//! Path A *dominates* path B if A has placed a superset of B's reads, and has used a subset of B's optional
+//! updates. Every continuation of B is then also possible from A.
 
 use crate::base::bit_set::BitSet;
 
@@ -20,7 +20,8 @@ pub(super) struct SearchPath {
 }
 
 impl SearchPath {
-    /// Returns whether this path has placed all reads that `other` has placed, and used only updates that `other` has used too.
+    /// Returns whether this path has placed all reads that `other` has placed, and used only updates that
+    /// `other` has used too.
     fn dominates(&self, other: &SearchPath) -> bool {
         self.used_unended.iter().zip(&*other.used_unended).all(|(ours, theirs)| ours <= theirs)
             && self.placed_reads.is_superset(&other.placed_reads)

@@ -23,8 +23,8 @@ pub(super) struct Agreement {
 /// Maximum number of problems of each kind that are reported.
 const MAX_PROBLEMS_PER_KIND: usize = 100;
 
-/// Checks the final member list of each live node. A list must contain all live nodes to which its owner has an intact link, and must
-/// contain no *ghost*: a dead or unreachable node.
+/// Checks the final member list of each live node. A list must contain all live nodes to which its owner has
+/// an intact link, and must contain no *ghost*: a dead or unreachable node.
 pub(super) fn check(
     history: &[EntryOf<Membership>],
     liveness: &NodeLiveness<'_>,
@@ -131,7 +131,8 @@ impl ConnectedComponents<'_> {
         node == peer || self.is_linked(node, peer)
     }
 
-    /// Returns whether the node may list the peer, because the two are connected, possibly through other nodes.
+    /// Returns whether the node may list the peer, because the two are connected, possibly through other
+    /// nodes.
     fn may_list(&self, node: NodeId, peer: NodeId) -> bool {
         self.component_of.is_empty() || self.component_of[node.index()] == self.component_of[peer.index()]
     }

@@ -12,7 +12,8 @@ pub struct Log {
     events: Vec<(Time, NodeId, Event)>,
     /// For each node, the times at which it restarted or resumed.
     resumes: Vec<Vec<Time>>,
-    /// `Some` if the nodes emitted no events, so that the events were derived from the member lists that clients read.
+    /// `Some` if the nodes emitted no events, so that the events were derived from the member lists that
+    /// clients read.
     read_times: Option<ReadTimes>,
 }
 
@@ -31,7 +32,8 @@ impl ReadTimes {
         self.first_reads.get(&node).is_some_and(|first| *first <= time)
     }
 
-    /// Returns whether `time` is in the phase of final reads. A change that a final read reveals may be much older.
+    /// Returns whether `time` is in the phase of final reads.
+    /// A change that a final read reveals may be much older.
     pub(super) fn is_final(&self, time: Time) -> bool {
         time >= self.first_final_read
     }
@@ -78,8 +80,8 @@ impl Log {
         start.map(|(time, ..)| *time)
     }
 
-    /// Derives events by diffing the successive member lists that each node returned to clients. An event gets the time of the first
-    /// read that shows it, which is later than the real change.
+    /// Derives events by diffing the successive member lists that each node returned to clients.
+    /// An event gets the time of the first read that shows it, which is later than the real change.
     pub(super) fn from_reads(history: &[EntryOf<Membership>]) -> Log {
         let mut reads: Vec<(Time, NodeId, &Listed, &Listed)> = Vec::new();
         let mut first_final_read = Time::MAX;
@@ -167,7 +169,8 @@ pub(super) struct Beliefs {
     pub(super) changes: IndexMap<NodeId, Vec<BeliefChange>>,
     /// For each node, the resets of its own list.
     resets: Vec<Vec<Reset>>,
-    /// How often a node rejoined under a new identity although no other node had removed it since its last start.
+    /// How often a node rejoined under a new identity although no other node had removed it since its last
+    /// start.
     pub(super) needless_renewals: u64,
 }
 

@@ -1,4 +1,5 @@
-//! Failure detection figures: how soon nodes learn of failures, leaves and joins, and how often their lists are wrong.
+//! Failure detection figures: how soon nodes learn of failures, leaves and joins, and how often their lists
+//! are wrong.
 
 use super::beliefs::{Belief, BeliefChange, Beliefs, Log, ReadTimes};
 use super::listing::Observers;
@@ -87,7 +88,8 @@ pub(super) const FIGURES: &[Figure] = &{
 /// How well the nodes of a run detected failures, leaves and joins.
 #[derive(Default)]
 pub(super) struct Detection<'a> {
-    /// When clients read each node's member list. `Some` only if the nodes report no events, so that beliefs are inferred from these reads.
+    /// When clients read each node's member list.
+    /// `Some` only if the nodes report no events, so that beliefs are inferred from these reads.
     read_times: Option<&'a ReadTimes>,
     /// The measured delays, indexed by [`Delay`]. `None` means that the observers never noticed.
     delays: [Vec<Option<Span>>; 5],
@@ -130,7 +132,8 @@ impl<'a> Detection<'a> {
     /// Measures how long observers took to notice the start and the end of each absence.
     fn measure_delays(&mut self, beliefs: &Beliefs, liveness: &NodeLiveness<'_>) {
         let (observers, read_times) = (Observers::new(beliefs, liveness), self.read_times);
-        // If the log is derived from reads, a delay is measurable only if every live observer had been read by `from`.
+        // If the log is derived from reads, a delay is measurable only if every live observer had been read
+        // by `from`.
         let is_measurable_at = |node: NodeId, from: Time| {
             let mut observers =
                 liveness.members.iter().filter(|peer| *peer != node && liveness.is_up(*peer, from));
@@ -180,8 +183,8 @@ impl<'a> Detection<'a> {
         }
     }
 
-    /// Records the delay from `from` to `noticed_at`, which is `None` if observers never noticed.
-    /// Counts the delay as unmeasured instead if `is_measurable` is false, or if only the final reads show the change.
+    /// Records the delay from `from` to `noticed_at`, which is `None` if observers never noticed. Counts the
+    /// delay as unmeasured instead if `is_measurable` is false, or if only the final reads show the change.
     fn add_delay(&mut self, delay: Delay, from: Time, noticed_at: Option<Time>, is_measurable: bool) {
         if !is_measurable || noticed_at.is_some_and(|time| self.is_in_final_reads(time)) {
             self.unmeasured += 1;
@@ -194,7 +197,8 @@ impl<'a> Detection<'a> {
         self.read_times.is_some_and(|read_times| read_times.is_final(time))
     }
 
-    /// Counts `change`, an observer's new belief about `node`, if it is a false alarm or a wrong suspicion. Also updates `last_change`.
+    /// Counts `change`, an observer's new belief about `node`, if it is a false alarm or a wrong suspicion.
+    /// Also updates `last_change`.
     fn count_change(
         &mut self,
         node: NodeId,
@@ -254,12 +258,14 @@ impl<'a> Detection<'a> {
             ("falls", Metric::Count(self.failures)),
         ]);
         judged.rows = self.rows(&judged.times, agreed_after, message_rate);
-        // For the `all_know_within_` shares, an unnoticed failure counts as too late. It is added last, to keep it out of the quantiles.
+        // For the `all_know_within_` shares, an unnoticed failure counts as too late.
+        // It is added last, to keep it out of the quantiles.
         judged.times[Delay::AllKnow as usize].add_unfinished(self.unnoticed as usize);
         judged
     }
 
-    /// Returns the report lines as `(label, text)`: a table of delays, then false alarms, agreement and traffic.
+    /// Returns the report lines as `(label, text)`: a table of delays, then false alarms, agreement and
+    /// traffic.
     fn rows(
         &self,
         delays: &[Times],

@@ -1,7 +1,7 @@
 //! Counts, as a function of time, how many live nodes have a given node in their member list.
 //!
-//! The *observers* of a node are all other live nodes. Most of them start with a full list and never add or remove the node. So all nodes
-//! share one baseline count, and each node stores only corrections to it.
+//! The *observers* of a node are all other live nodes. Most of them start with a full list and never add or
+//! remove the node. So all nodes share one baseline count, and each node stores only corrections to it.
 
 use std::ops::Range;
 
@@ -60,15 +60,16 @@ impl<'a> Observers<'a> {
         Observers { beliefs, liveness, live, with_full_list }
     }
 
-    /// Returns how many other live nodes have `node` in their member list, as a function of time.
-    /// It is stored as corrections to `with_full_list`, one for each time that an observer adds or removes `node`.
+    /// Returns how many other live nodes have `node` in their member list, as a function of time. It is
+    /// stored as corrections to `with_full_list`, one for each time that an observer adds or removes `node`.
     pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
         let Observers { beliefs, liveness, .. } = *self;
         let (mut self_live, mut corrections) = (Vec::new(), Vec::new());
         add_while_live(&mut self_live, 1, liveness, node, Time::ZERO..Time::MAX);
         // A node does not count as its own observer.
         add_while_list_began_full(&mut corrections, -1, beliefs, liveness, node);
-        // A correction lasts until the observer changes its belief again or restarts. Go backwards in time to know that next change.
+        // A correction lasts until the observer changes its belief again or restarts.
+        // Go backwards in time to know that next change.
         let mut next_changes = IndexMap::default();
         for &BeliefChange { time, observer, belief } in beliefs.changes_about(node).iter().rev() {
             if belief == Belief::Suspected {
@@ -129,7 +130,8 @@ pub(super) struct ObserverCounts {
 }
 
 impl ObserverTimeline<'_> {
-    /// Returns the first time in `window` at which the node has live observers and their counts satisfy `condition`.
+    /// Returns the first time in `window` at which the node has live observers and their counts satisfy
+    /// `condition`.
     pub(super) fn first_time(
         &self,
         window: Range<Time>,

@@ -1,6 +1,7 @@
 //! When each node was a live member of the cluster: from its start until it fails or leaves.
 //!
-//! A node that is restarted after it has left may have forgotten this. The others may then admit it again, or keep it out. Both are correct.
+//! A node that is restarted after it has left may have forgotten this.
+//! The others may then admit it again, or keep it out. Both are correct.
 
 use std::ops::Range;
 
@@ -27,7 +28,8 @@ pub(super) struct NodeLiveness<'a> {
     pub(super) members: &'a Members,
     /// Sorted by node and time. The absences of a node do not overlap.
     absences: Vec<Absence>,
-    /// Nodes that may or may not have left, because there was no response to the request, or because they returned after a restart.
+    /// Nodes that may or may not have left, because there was no response to the request, or because they
+    /// returned after a restart.
     maybe_left: Listed,
 }
 
@@ -95,8 +97,8 @@ impl NodeLiveness<'_> {
         }
         // Returns whether an unanswered leave request never reached its node.
         let is_request_lost = |node: NodeId, sent_at: Time| {
-            // A node that still lists itself never got the request, unless a disk wipe made it forget. The list proves nothing either if
-            // the log was derived from reads, as for external programs.
+            // A node that still lists itself never got the request, unless a disk wipe made it forget.
+            // The list proves nothing either if the log was derived from reads, as for external programs.
             let is_later_wipe = |fault: &FaultPeriod| {
                 fault.kind == "wipe" && fault.to > sent_at && fault.nodes.contains(&node)
             };
@@ -104,7 +106,8 @@ impl NodeLiveness<'_> {
             if is_list_conclusive && let Some(lists_itself) = lists_itself_at_end(history, node) {
                 return lists_itself;
             }
-            // Assume that the request was lost if the node was down, or went down before it could handle the request.
+            // Assume that the request was lost if the node was down, or went down before it could handle the
+            // request.
             !outages.is_up(node, sent_at)
                 || log.next_resume(node, sent_at) > outages.next_absence(node, sent_at)
         };
@@ -161,7 +164,8 @@ impl NodeLiveness<'_> {
             && !self.absences_of(node).iter().any(|absence| absence.from <= time && time < absence.to)
     }
 
-    /// Returns the periods in which `node` is live, clipped to `window`. They are the gaps between its absences.
+    /// Returns the periods in which `node` is live, clipped to `window`.
+    /// They are the gaps between its absences.
     pub(super) fn live_periods(
         &self,
         node: NodeId,

@@ -1,7 +1,9 @@
-//! How values spread: when each node got each value, over how many hops, and how many deliveries were redundant.
+//! How values spread: when each node got each value, over how many hops, and how many deliveries were
+//! redundant.
 //!
-//! Only the first delivery of a value to a node counts, even if the node restarts. To save memory, deliveries are not stored.
-//! For each value, the log has one bit per node, and the times at which the value had reached 50, 95, 99 and 100 % of the nodes.
+//! Only the first delivery of a value to a node counts, even if the node restarts. To save memory, deliveries
+//! are not stored. For each value, the log has one bit per node, and the times at which the value had reached
+//! 50, 95, 99 and 100 % of the nodes.
 
 use std::borrow::Cow;
 
@@ -32,21 +34,26 @@ pub struct PropagationLog {
     members: Members,
     uptimes: Uptimes,
     values: IndexMap<Value, Track>,
-    /// Cache that avoids hashing small integers: entry `n` is 1 + the index of the value `n` in `values`, or 0 if it is not cached.
+    /// Cache that avoids hashing small integers: entry `n` is 1 + the index of the value `n` in `values`, or
+    /// 0 if it is not cached.
     small_int_index: Vec<u32>,
     regions: Option<Box<RegionLog>>,
     /// Nodes that go down and never return. Values need not reach these nodes.
     dead_nodes: Option<Box<NodeSet>>,
     basis: Basis,
-    /// When a message or read first showed a value at a node, as `(time, node, index into values)`. Only for nodes that emit no events.
+    /// When a message or read first showed a value at a node, as `(time, node, index into values)`.
+    /// Only for nodes that emit no events.
     sightings: Vec<(Time, NodeId, usize)>,
-    /// For each value, the first time at which only a read, and no message, showed that some node had it. Empty if that never happened.
+    /// For each value, the first time at which only a read, and no message, showed that some node had it.
+    /// Empty if that never happened.
     revealed_by_read: Vec<Option<Time>>,
-    /// Time of the last delivery that was not redundant, and the number of messages that nodes had sent by then.
+    /// Time of the last delivery that was not redundant, and the number of messages that nodes had sent by
+    /// then.
     last_update: Option<(Time, u64)>,
     /// Number of deliveries to nodes that had the value already.
     pub redundant: u64,
-    /// Number of first deliveries through a repair, an exchange in which nodes send each other missing values.
+    /// Number of first deliveries through a repair, an exchange in which nodes send each other missing
+    /// values.
     pub repaired: u64,
     /// Histogram of first deliveries, indexed by hop count.
     pub hops: Vec<u64>,
@@ -98,7 +105,8 @@ impl EventCollector<Event> for PropagationLog {
     }
 
     fn leave_out(&mut self, dead_nodes: &NodeSet) {
-        // Recount instead of subtracting: several faults can name the same node, or a node that is not a member.
+        // Recount instead of subtracting: several faults can name the same node, or a node that is not a
+        // member.
         self.node_count = self.members.clone().without(dead_nodes).present_count();
         self.thresholds = share_thresholds(self.node_count);
         self.dead_nodes = Some(Box::new(dead_nodes.clone()));
@@ -159,7 +167,8 @@ impl PropagationLog {
         }
     }
 
-    /// Returns the index of `value` in `values`, inserting it if it is new. Caches the index if the value is a small integer.
+    /// Returns the index of `value` in `values`, inserting it if it is new.
+    /// Caches the index if the value is a small integer.
     #[inline(never)]
     fn find_or_insert(&mut self, time: Time, node: NodeId, value: &Value) -> usize {
         let index = self.values.get_index_of(value).unwrap_or_else(|| {
@@ -183,7 +192,8 @@ impl PropagationLog {
         index
     }
 
-    /// Records that a node has a value. Returns whether the value is new to the node. A node that never returns counts in no share or time.
+    /// Records that a node has a value. Returns whether the value is new to the node.
+    /// A node that never returns counts in no share or time.
     #[inline(always)]
     fn record_arrival(&mut self, time: Time, node: NodeId, value: &Value) -> bool {
         let index = self.cached_index(value).unwrap_or_else(|| self.find_or_insert(time, node, value));
@@ -234,8 +244,8 @@ impl PropagationLog {
 
     /// Returns this log with `revealed_by_read` filled in.
     ///
-    /// A read proves that a node has a value, but not since when. So if a read was the first to show a value at some node, the time
-    /// that the value took to spread is unknown.
+    /// A read proves that a node has a value, but not since when. So if a read was the first to show a value
+    /// at some node, the time that the value took to spread is unknown.
     pub(crate) fn mark_revealed_by_reads(&self, reads: &[Read<'_>]) -> Cow<'_, PropagationLog> {
         if self.sightings.is_empty() {
             return Cow::Borrowed(self);
@@ -252,8 +262,9 @@ impl PropagationLog {
         Cow::Owned(log)
     }
 
-    /// Returns the time from `from` until the last live node had the value, or `None` if it did not reach all nodes. Time in which
-    /// a node was down or paused does not count. If the time is not known, it is [`UNKNOWN`].
+    /// Returns the time from `from` until the last live node had the value, or `None` if it did not reach all
+    /// nodes. Time in which a node was down or paused does not count. If the time is not known, it is
+    /// [`UNKNOWN`].
     pub fn time_to_all(&self, value: &Value, from: Time) -> Option<Span> {
         let span = self.track(value)?.arrivals.time_to_all(from, self.node_count)?;
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
@@ -261,7 +272,8 @@ impl PropagationLog {
 
     crate::former_name!(to_all => time_to_all(self: &Self, value: &Value, from: Time) -> Option<Span>);
 
-    /// Returns whether a read showed the value at some node before any message did, so that its arrival time is unknown.
+    /// Returns whether a read showed the value at some node before any message did, so that its arrival time
+    /// is unknown.
     fn is_revealed_by_read(&self, value: &Value) -> bool {
         !self.revealed_by_read.is_empty()
             && self.values.get_index_of(value).is_some_and(|index| self.revealed_at(index).is_some())
@@ -271,15 +283,16 @@ impl PropagationLog {
         *self.revealed_by_read.get(value_index)?
     }
 
-    /// Returns the time from `from` until the last node had the value, including the time in which nodes were down or paused.
-    /// `None` if the value did not reach all nodes. If the time is not known, it is [`UNKNOWN`].
+    /// Returns the time from `from` until the last node had the value, including the time in which nodes were
+    /// down or paused. `None` if the value did not reach all nodes. If the time is not known, it is
+    /// [`UNKNOWN`].
     pub fn elapsed_to_all(&self, value: &Value, from: Time) -> Option<Span> {
         let span = self.track(value)?.arrivals.elapsed(from, self.node_count)?;
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
-    /// Returns which node had the value first, and when a second node got it. Returns `None` if nodes emit no events, because
-    /// sightings in messages are too weak as evidence for a verdict.
+    /// Returns which node had the value first, and when a second node got it. Returns `None` if nodes emit no
+    /// events, because sightings in messages are too weak as evidence for a verdict.
     pub fn first_two(&self, value: &Value) -> Option<FirstTwo> {
         (self.basis == Basis::Announced).then(|| self.track(value))?.map(Track::first_two)
     }
@@ -289,7 +302,8 @@ impl PropagationLog {
         self.basis
     }
 
-    /// Returns whether nothing is known about how values spread: no node emitted an event, and no message showed a value.
+    /// Returns whether nothing is known about how values spread: no node emitted an event, and no message
+    /// showed a value.
     pub fn is_unknown(&self) -> bool {
         self.values.is_empty()
     }
@@ -299,14 +313,15 @@ impl PropagationLog {
         self.values.values().filter(|track| track.arrivals.nodes == self.node_count).count() as u64
     }
 
-    /// Returns the time that each value took from its first delivery to reach `SHARES[share]` percent of the nodes, in ascending
-    /// order. Values that did not reach that many nodes are `None`, at the end.
+    /// Returns the time that each value took from its first delivery to reach `SHARES[share]` percent of the
+    /// nodes, in ascending order. Values that did not reach that many nodes are `None`, at the end.
     pub fn times_to(&self, share: usize) -> Vec<Option<Span>> {
         let times = self.finite_times_to(share);
         (0..self.values.len()).map(|rank| times.get(rank).copied()).collect()
     }
 
-    /// Returns the sorted times in which values reached `SHARES[share]` percent of the nodes. Leaves out values that never did.
+    /// Returns the sorted times in which values reached `SHARES[share]` percent of the nodes.
+    /// Leaves out values that never did.
     fn finite_times_to(&self, share: usize) -> Vec<Span> {
         let mut times = Vec::new();
         for (index, track) in self.values.values().enumerate() {
@@ -319,12 +334,14 @@ impl PropagationLog {
         times
     }
 
-    /// Returns the median time that values took from their first delivery to reach `SHARES[share]` percent of the nodes.
+    /// Returns the median time that values took from their first delivery to reach `SHARES[share]` percent of
+    /// the nodes.
     pub fn median_to(&self, share: usize) -> Metric {
         self.share_latency(share).median
     }
 
-    /// Returns the median and the maximum of the time that values took to reach `SHARES[share]` percent of the nodes.
+    /// Returns the median and the maximum of the time that values took to reach `SHARES[share]` percent of
+    /// the nodes.
     pub fn share_latency(&self, share: usize) -> ShareLatency {
         let (times, value_count) = (self.finite_times_to(share), self.values.len());
         if value_count == 0 {
@@ -336,7 +353,8 @@ impl PropagationLog {
         }
     }
 
-    /// Describes how values spread in each region. Empty if there are no regions, or if some arrival times are unknown.
+    /// Describes how values spread in each region.
+    /// Empty if there are no regions, or if some arrival times are unknown.
     pub fn by_region(&self) -> Vec<String> {
         let regions = self.regions.as_ref().filter(|_| self.revealed_by_read.is_empty());
         regions.map_or_else(Vec::new, |regions| regions.rows())

@@ -1,6 +1,7 @@
 //! Judge and figures for workloads whose clients see a set of values.
 //!
-//! A figure may have two names: Maelstrom's in the JSON report (`stable_count`), and ours in the scenario key `expect` (`stable`).
+//! A figure may have two names: Maelstrom's in the JSON report (`stable_count`), and ours in the scenario key
+//! `expect` (`stable`).
 
 use super::problems::{self, Holdings};
 use crate::base::figure::concat;
@@ -24,7 +25,8 @@ pub const TERMS: &str = "Nodes that go down or hang, and never return, are left 
 pub(in crate::workload) const METRICS: &[Figure] =
     &concat::<{ time_to_all::FIGURES.len() + SET_METRICS.len() }>(time_to_all::FIGURES, SET_METRICS);
 
-/// Declares the figure for one quantile of the stable latency, such as "p95". `$share` is the quantile in words.
+/// Declares the figure for one quantile of the stable latency, such as "p95".
+/// `$share` is the quantile in words.
 macro_rules! stable_latency {
     ($quantile:literal, $share:literal) => {
         Figure::span(
@@ -104,8 +106,9 @@ fn needs_set_full(figure: &str) -> bool {
     figure.starts_with("stable") || ["stale", "never_read"].contains(&figure)
 }
 
-/// Judges adds and reads by the strict rules (no value is lost, duplicated or invented) and by Jepsen's set-full checker.
-/// The set-full checker is skipped if no figure in `requested_figures` needs it; `None` requests all figures.
+/// Judges adds and reads by the strict rules (no value is lost, duplicated or invented) and by Jepsen's
+/// set-full checker. The set-full checker is skipped if no figure in `requested_figures` needs it; `None`
+/// requests all figures.
 pub(super) fn judge(
     adds: &[Add<'_>],
     reads: &[Read<'_>],
@@ -154,7 +157,8 @@ pub(super) fn verdict(
     strict.verdict(adds.iter().filter(|add| add.acknowledged.is_some()).count() as u64)
 }
 
-/// Looks up when a value reached its first two nodes. A trait object, so that the code that calls it is compiled only once.
+/// Looks up when a value reached its first two nodes.
+/// A trait object, so that the code that calls it is compiled only once.
 type FirstTwoLookup<'a> = &'a dyn Fn(&Value) -> Option<FirstTwo>;
 
 /// Assembles the verdicts, problems, figures and report lines from the results of both checkers.
@@ -254,7 +258,8 @@ impl Findings<'_> {
         share.map_or(Metric::None, Metric::Number)
     }
 
-    /// Returns the report lines as `(label, text)`: latencies, regions, counts of values, spread and deliveries.
+    /// Returns the report lines as `(label, text)`: latencies, regions, counts of values, spread and
+    /// deliveries.
     fn rows(&self, to_all: &PropagationTimes) -> Vec<(&'static str, String)> {
         let Findings { set_full, strict, log, run_context, .. } = *self;
         let mut rows: Vec<(&str, String)> = to_all.rows("value");

@@ -1,7 +1,9 @@
-//! Judge for sets: compares the values that clients added with the values that they read. This module knows no protocol.
+//! Judge for sets: compares the values that clients added with the values that they read.
+//! This module knows no protocol.
 //!
-//! The figures follow Jepsen's set-full checker as Maelstrom uses it (jepsen/src/jepsen/checker.clj). The strict verdict demands
-//! more: the final read of every live node must show every acknowledged value, no value twice, and no value that no client added.
+//! The figures follow Jepsen's set-full checker as Maelstrom uses it (jepsen/src/jepsen/checker.clj). The
+//! strict verdict demands more: the final read of every live node must show every acknowledged value, no
+//! value twice, and no value that no client added.
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -54,11 +56,13 @@ struct Element<'a> {
     /// Invocation of the first add of the value. Reads that completed earlier are ignored for this value.
     invoked: HistoryIndex,
     acknowledgements: Acknowledgements,
-    /// When the value became *known*: at its acknowledgement, or at the completion of the first read that shows it, whichever came first.
+    /// When the value became *known*: at its acknowledgement, or at the completion of the first read that
+    /// shows it, whichever came first.
     known: Option<HistoryIndex>,
     /// When the last read that shows the value was invoked.
     last_present: Option<HistoryIndex>,
-    /// When the last read that lacks the value was invoked. Reads that completed before the value was first added do not count.
+    /// When the last read that lacks the value was invoked.
+    /// Reads that completed before the value was first added do not count.
     last_absent: Option<HistoryIndex>,
 }
 
@@ -107,14 +111,16 @@ impl Element<'_> {
         Some(Stale { value: self.value.clone(), latency: latency_ms, known, last_absent })
     }
 
-    /// Returns how long reads still showed a lost value after it was first acknowledged or read. `None` if the value is not lost.
+    /// Returns how long reads still showed a lost value after it was first acknowledged or read.
+    /// `None` if the value is not lost.
     fn lost_latency(&self) -> Option<Span> {
         let known = self.known.filter(|_| self.is_lost())?;
         let shown_for = |present: HistoryIndex| (present.at + Span::from_nanos(1)).since(known.at);
         Some(self.last_present.map_or(Span::ZERO, shown_for))
     }
 
-    /// Returns whether the last read to begin lacks the value, although that read began after the value became known.
+    /// Returns whether the last read to begin lacks the value, although that read began after the value
+    /// became known.
     fn is_lost(&self) -> bool {
         let (Some(known), Some(absent)) = (self.known, self.last_absent) else { return false };
         absent.index > known.index && self.last_present.is_none_or(|present| absent.index > present.index)
@@ -128,12 +134,14 @@ pub struct SetFull {
     pub attempts: u64,
     /// Number of distinct values that were acknowledged.
     pub acknowledged: u64,
-    /// Values that all reads show from some point on, in the order of the adds, each with its stable latency in whole milliseconds.
-    /// That is the time for which reads still missed the value after it was first acknowledged or read.
+    /// Values that all reads show from some point on, in the order of the adds, each with its stable latency
+    /// in whole milliseconds. That is the time for which reads still missed the value after it was first
+    /// acknowledged or read.
     pub stable: Vec<(Value, u64)>,
     /// The eight stable values with the greatest latency, greatest first.
     pub worst_stale: Vec<Stale>,
-    /// Values that were acknowledged or read, but are missing in the last read. Each has the milliseconds for which reads still showed it.
+    /// Values that were acknowledged or read, but are missing in the last read.
+    /// Each has the milliseconds for which reads still showed it.
     pub lost: Vec<(Value, u64)>,
     /// Values that are neither stable nor lost.
     pub never_read: Vec<Value>,
@@ -168,7 +176,8 @@ impl SetFull {
         quantile(&sorted_latencies(&self.stable), percentile)
     }
 
-    /// Returns the quantiles of [`stable_latency`](SetFull::stable_latency) for all [`HUNDREDTHS`]. Sorts the values only once.
+    /// Returns the quantiles of [`stable_latency`](SetFull::stable_latency) for all [`HUNDREDTHS`].
+    /// Sorts the values only once.
     pub fn stable_latencies(&self) -> Quantiles {
         quantiles(&self.stable)
     }
@@ -178,7 +187,8 @@ impl SetFull {
         quantiles(&self.lost)
     }
 
-    /// Returns a quantile of the time in milliseconds for which lost values were still shown, or `None` if no value is lost.
+    /// Returns a quantile of the time in milliseconds for which lost values were still shown, or `None` if no
+    /// value is lost.
     pub fn lost_latency(&self, percentile: usize) -> Option<u64> {
         quantile(&sorted_latencies(&self.lost), percentile)
     }
@@ -210,12 +220,14 @@ fn sorted_latencies(latencies: &[(Value, u64)]) -> Vec<u64> {
     sorted
 }
 
-/// Returns a percentile by Maelstrom's formula, `sorted[min(n - 1, n * percentile / 100)]`, or `None` if `sorted` is empty.
+/// Returns a percentile by Maelstrom's formula, `sorted[min(n - 1, n * percentile / 100)]`, or `None` if
+/// `sorted` is empty.
 fn quantile(sorted: &[u64], percentile: usize) -> Option<u64> {
     sorted.get((sorted.len() * percentile / 100).min(sorted.len().saturating_sub(1))).copied()
 }
 
-/// When a value reached its first and its second node. The judge forgives its loss only if the disk was wiped while no second node had it.
+/// When a value reached its first and its second node.
+/// The judge forgives its loss only if the disk was wiped while no second node had it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FirstTwo {
     /// The first node that had the value, and when.
@@ -242,8 +254,8 @@ pub struct SetHistory<'a> {
     elements: Elements<'a>,
     small_ints: SmallIntIndex,
     duplicated: IndexMap<(Value, NodeId), DuplicateCount>,
-    /// Values that a node returned although no client had tried to add them, each with the indexes of the first and the last read that
-    /// showed it.
+    /// Values that a node returned although no client had tried to add them, each with the indexes of the
+    /// first and the last read that showed it.
     invented: IndexMap<(Value, NodeId), (usize, usize)>,
 }
 
@@ -274,12 +286,14 @@ impl ReadScan {
 impl<'a> SetHistory<'a> {
     /// Processes the history. A value that was added twice counts as one.
     ///
-    /// Takes O(reads x values) time at worst. A read that extends its node's previous read costs only its new and missing values.
+    /// Takes O(reads x values) time at worst.
+    /// A read that extends its node's previous read costs only its new and missing values.
     pub fn new(adds: &'a [Add<'a>], reads: &'a [Read<'a>]) -> SetHistory<'a> {
         SetHistory::with_scan(ReadScan::for_adds(adds), IndexScope::Everything, adds, reads)
     }
 
-    /// Like `new`, but indexes only what the strict rules need. [`set_full`](SetHistory::set_full) then returns only counts.
+    /// Like `new`, but indexes only what the strict rules need.
+    /// [`set_full`](SetHistory::set_full) then returns only counts.
     pub(super) fn for_strict_rules(adds: &'a [Add<'a>], reads: &'a [Read<'a>]) -> SetHistory<'a> {
         SetHistory::with_scan(ReadScan::for_adds(adds), IndexScope::StrictRules, adds, reads)
     }
@@ -314,7 +328,8 @@ impl<'a> SetHistory<'a> {
         history
     }
 
-    /// Finds duplicated and invented values, and records for each element the first and last reads that show or lack it.
+    /// Finds duplicated and invented values, and records for each element the first and last reads that show
+    /// or lack it.
     fn process_reads(&mut self, scan: ReadScan) {
         let reads = self.reads;
         let add_invoked = self.elements.values().map(|element| element.invoked.index);
@@ -421,7 +436,8 @@ impl<'a> SetHistory<'a> {
         figures
     }
 
-    /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value, except those in `strict.forgiven`.
+    /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value, except those
+    /// in `strict.forgiven`.
     pub fn acknowledged<'b>(
         &'b self,
         strict: &'b Strict,

@@ -8,7 +8,8 @@ use crate::base::value::{Value, ValueList};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Citation, Problem, RunContext, node_slot};
 
-/// Number of a node's first and last reads that are searched for a value that it has lost. Searching all could take quadratic time.
+/// Number of a node's first and last reads that are searched for a value that it has lost.
+/// Searching all could take quadratic time.
 const MAX_SEARCHED_READS: usize = 16;
 
 /// What the judge uses to tell whether a node ever had a value.
@@ -22,7 +23,8 @@ pub(super) enum Holdings<'a> {
 }
 
 impl Holdings<'_> {
-    /// `lost` pairs each lost value with the nodes that lack it. Returns for each pair how many of these nodes never had the value.
+    /// `lost` pairs each lost value with the nodes that lack it.
+    /// Returns for each pair how many of these nodes never had the value.
     fn count_never_held(&self, lost: &[(Value, Vec<NodeId>)]) -> Vec<usize> {
         let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
         let reads = match self {
@@ -35,7 +37,8 @@ impl Holdings<'_> {
             }
             Holdings::NativeReads(reads) | Holdings::ExternalReads(reads) => *reads,
         };
-        // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in `lost`.
+        // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in
+        // `lost`.
         let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
         for (index, (value, lacking)) in lost.iter().enumerate() {
             lacking.iter().for_each(|node| _ = never_shown.insert((value, *node), index));
@@ -56,10 +59,12 @@ impl Holdings<'_> {
         counts
     }
 
-    /// Returns the problem kind for a lost value, and a clause about the nodes that lack it. `never_held_count` of them never had it.
+    /// Returns the problem kind for a lost value, and a clause about the nodes that lack it.
+    /// `never_held_count` of them never had it.
     fn explain_loss(&self, never_held_count: usize, lacking: &[NodeId]) -> (ProblemKind, String) {
         let (nodes, none_held_it) = (abbreviate_nodes(lacking), never_held_count == lacking.len());
-        // Shrinking must preserve the kind, and may turn a run with events into one without. So `Events` and `NativeReads` share a kind.
+        // Shrinking must preserve the kind, and may turn a run with events into one without.
+        // So `Events` and `NativeReads` share a kind.
         let is_external = matches!(self, Holdings::ExternalReads(_));
         let kind = if is_external { ProblemKind::NeverShown } else { ProblemKind::NeverArrived };
         let missing = format!("it is not in the final read of {nodes}");
@@ -143,7 +148,8 @@ fn describe_losses(
     problems
 }
 
-/// Cites the add of a lost value, the first final read that lacks it, and a read that has it, if there is one.
+/// Cites the add of a lost value, the first final read that lacks it, and a read that has it, if there is
+/// one.
 fn cite_loss(
     add: &Add<'_>,
     kind: ProblemKind,
@@ -172,7 +178,8 @@ fn cite_loss(
     }
 }
 
-/// Returns the final read that ended first among those of `lacking`, which are nodes whose final reads lack a value.
+/// Returns the final read that ended first among those of `lacking`, which are nodes whose final reads lack a
+/// value.
 pub(super) fn first_final_read<'a>(lacking: &[NodeId], final_reads: &[Option<&'a Read<'a>>]) -> &'a Read<'a> {
     let reads = lacking.iter().filter_map(|node| final_reads[node.index()]);
     reads.min_by_key(|read| read.completed).expect("a value is lost only if a final read lacks it")

@@ -1,7 +1,8 @@
-//! Lists that transactions append to. A read shows the order of all earlier appends, so the version order of a key is almost fully known.
+//! Lists that transactions append to.
+//! A read shows the order of all earlier appends, so the version order of a key is almost fully known.
 //!
-//! The rules are those of Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", 2020).
-//! This module knows no graph.
+//! The rules are those of Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental
+//! Observations", 2020). This module knows no graph.
 
 use super::evidence::{Dependency, Evidence, InElle, Rigour, TxnLink, Version};
 use super::history::{History, KeyAccesses, KeyRead, Transaction, TxnStatus};
@@ -44,7 +45,8 @@ impl Store for Lists {
             for read in &accesses.reads {
                 let list = observed_list(read);
                 for (index, value) in list.iter().enumerate() {
-                    // A value that nobody wrote crashes Elle if it is in the longest list. Elle checks no other list for such values.
+                    // A value that nobody wrote crashes Elle if it is in the longest list.
+                    // Elle checks no other list for such values.
                     let is_in_longest = || longest_list(accesses).contains(value);
                     let elle_if_invented = || if is_in_longest() { InElle::Crash } else { InElle::Missed };
                     let is_newest = index + 1 == list.len();
@@ -65,7 +67,8 @@ impl Store for Lists {
     }
 }
 
-/// Returns for each transaction whether it is known to have taken effect: it was acknowledged, or it is unanswered and a read shows it.
+/// Returns for each transaction whether it is known to have taken effect: it was acknowledged, or it is
+/// unanswered and a read shows it.
 fn committed_txns(history: &History<'_, Lists>) -> Vec<bool> {
     let mut committed: Vec<bool> = history.txns.iter().map(|txn| txn.status == TxnStatus::Ok).collect();
     for accesses in history.keys.values() {
@@ -85,7 +88,8 @@ fn longest_list<'a>(accesses: &KeyAccesses<'a, Lists>) -> &'a [Value] {
     accesses.reads.iter().map(observed_list).max_by_key(|list| list.len()).unwrap_or_default()
 }
 
-/// The content that a transaction must see in a list: the `prefix` from its last read, if any, followed by the values `appended` since.
+/// The content that a transaction must see in a list: the `prefix` from its last read, if any, followed by
+/// the values `appended` since.
 struct ExpectedList<'a> {
     key: &'a Value,
     prefix: Option<&'a [Value]>,
@@ -141,7 +145,8 @@ struct ListVersions<'a, 'k> {
     order: &'a [Value],
     /// First position of each value in `order`.
     indexes: IndexMap<&'a Value, usize>,
-    /// Values that were appended but never read, each with its transaction. They are newer than all values in `order`.
+    /// Values that were appended but never read, each with its transaction.
+    /// They are newer than all values in `order`.
     unread: Vec<(&'a Value, usize)>,
 }
 
@@ -229,8 +234,8 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
     }
 
-    /// Adds what Elle leaves out: the unread appends, which have some order, and the dependency of a read on the newest element of
-    /// another transaction, if the reader's own elements follow it.
+    /// Adds what Elle leaves out: the unread appends, which have some order, and the dependency of a read on
+    /// the newest element of another transaction, if the reader's own elements follow it.
     fn add_strict_evidence(&self, committed: &[bool], evidence: &mut Evidence<'a>) {
         let writes = &self.accesses.writes;
         let mut versions = Vec::new();
@@ -257,7 +262,8 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             let txn = self.accesses.writes.get(value)?.txn;
             (self.txns[txn].status != TxnStatus::Fail).then_some(txn)
         };
-        // The transaction `from` wrote or read the first `length` elements. Adds an edge from it to the writer of the next element.
+        // The transaction `from` wrote or read the first `length` elements.
+        // Adds an edge from it to the writer of the next element.
         let mut link_to_next = |from: usize, dependency: Dependency, length: usize| {
             let before = length.checked_sub(1).map(|last| &self.order[last]);
             let link =

@@ -1,4 +1,5 @@
-//! Settings of the transaction workloads: the load, Maelstrom's limits for keys and transactions, and the consistency models.
+//! Settings of the transaction workloads: the load, Maelstrom's limits for keys and transactions, and the
+//! consistency models.
 
 use serde::de::IntoDeserializer as _;
 use serde::{Deserialize, Deserializer};
@@ -9,7 +10,8 @@ use crate::workload::load::{Load, config_with_load};
 config_with_load! {
     schema_name: "Transactions",
     rate_doc: "Operations per second, over all clients together.",
-    /// Consistency models that the store must satisfy. A run fails if it shows an anomaly that one of them forbids.
+    /// Consistency models that the store must satisfy.
+    /// A run fails if it shows an anomaly that one of them forbids.
     #[serde(deserialize_with = "deserialize_models")]
     pub consistency_models: Vec<Model>,
     /// Number of keys in use at a time. Each key is used twice as often as the one before it.
@@ -47,7 +49,8 @@ impl Default for Config {
     }
 }
 
-/// Upper bound of `max_writes_per_key`. In the worst case each read has an edge to every write of its key, so long lists slow the judge down.
+/// Upper bound of `max_writes_per_key`.
+/// In the worst case each read has an edge to every write of its key, so long lists slow the judge down.
 const MAX_WRITES_PER_KEY: u32 = 1_000;
 
 impl Config {

@@ -1,8 +1,10 @@
-//! What a consistency model demands of a history, as a graph that must stay acyclic. This module searches nothing.
+//! What a consistency model demands of a history, as a graph that must stay acyclic.
+//! This module searches nothing.
 //!
-//! Some edges are known. The others depend on the order of two versions of a key: the writer and the readers of the older version come
-//! before the writer of the newer one (the polygraph of Papadimitriou, 1979). With snapshots, a transaction has two vertices: it reads at
-//! its *begin* and writes at its *commit* (Cerone and Gotsman, "Analysing Snapshot Isolation", 2016).
+//! Some edges are known. The others depend on the order of two versions of a key: the writer and the readers
+//! of the older version come before the writer of the newer one (the polygraph of Papadimitriou, 1979). With
+//! snapshots, a transaction has two vertices: it reads at its *begin* and writes at its *commit* (Cerone and
+//! Gotsman, "Analysing Snapshot Isolation", 2016).
 
 use super::evidence::{Dependency, KeyVersions, Version};
 use super::graph::Graph;
@@ -50,7 +52,8 @@ pub(super) enum EdgeCause {
 }
 
 impl<'a> Constraints<'a> {
-    /// Returns the constraints among `members`, which must be sorted. If no order satisfies them, none satisfies the whole.
+    /// Returns the constraints among `members`, which must be sorted.
+    /// If no order satisfies them, none satisfies the whole.
     pub(super) fn restricted_to(&self, members: &[usize]) -> Constraints<'a> {
         let renumber = |txn: &usize| members.binary_search(txn).ok();
         let mut keys = Vec::new();
@@ -95,7 +98,8 @@ impl<'a> Constraints<'a> {
         }
     }
 
-    /// Returns the graph of the known edges, or one of its cycles. Its order is that of the responses, as far as the edges allow.
+    /// Returns the graph of the known edges, or one of its cycles.
+    /// Its order is that of the responses, as far as the edges allow.
     pub(super) fn known_graph(&self) -> Result<OrderedGraph<EdgeCause>, EdgeCycle<EdgeCause>> {
         let timelines = &self.graph.timelines;
         // Each position on a timeline is a vertex, with edges to its transaction and to the next position.
@@ -134,7 +138,8 @@ impl<'a> Constraints<'a> {
         (&versions[pair.older], &versions[pair.newer])
     }
 
-    /// Returns the edges that `pair` implies: its write dependency, and its anti-dependencies. `id` becomes part of their cause.
+    /// Returns the edges that `pair` implies: its write dependency, and its anti-dependencies.
+    /// `id` becomes part of their cause.
     pub(super) fn edges(&self, pair: VersionPair, id: usize) -> [Vec<Edge<EdgeCause>>; 2] {
         let (older, newer) = self.versions(pair);
         let edge = |txn: usize, dependency| {
@@ -157,7 +162,8 @@ impl<'a> Constraints<'a> {
 
     /// Returns how many vertices the edges of `pair` would move, or the cycle that they would close.
     ///
-    /// The two groups of edges can be tried separately: a cycle through both has a shortcut from the writer's begin to its commit.
+    /// The two groups of edges can be tried separately: a cycle through both has a shortcut from the writer's
+    /// begin to its commit.
     pub(super) fn probe(
         &self,
         (pair, id): (VersionPair, usize),

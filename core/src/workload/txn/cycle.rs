@@ -1,7 +1,8 @@
-//! Finds dependency cycles: transactions that each had to come before the next. Returns a shortest cycle of each kind.
+//! Finds dependency cycles: transactions that each had to come before the next.
+//! Returns a shortest cycle of each kind.
 //!
-//! The worst kinds are searched first. A kind is skipped if a cycle that was already found implies it. This module knows no key and no
-//! consistency model.
+//! The worst kinds are searched first. A kind is skipped if a cycle that was already found implies it.
+//! This module knows no key and no consistency model.
 
 use std::collections::VecDeque;
 
@@ -9,7 +10,8 @@ use super::evidence::{Dependency, TxnLink};
 use super::graph::{EdgeFilter, Graph, component_sizes};
 use super::kind::{Kind, Shape, TxnOrdering};
 
-/// A dependency cycle. Each step is a transaction with its edge to the next one; the last edge leads back to the first.
+/// A dependency cycle.
+/// Each step is a transaction with its edge to the next one; the last edge leads back to the first.
 pub(super) struct Cycle<'a> {
     pub(super) kind: Kind,
     pub(super) steps: CycleSteps<'a>,
@@ -24,7 +26,8 @@ pub(super) enum CycleEdge<'a> {
     Order,
 }
 
-/// Returns the cycles in a strongly connected component. The cycles refer to transactions by their positions in the history.
+/// Returns the cycles in a strongly connected component.
+/// The cycles refer to transactions by their positions in the history.
 pub(super) fn find_cycles<'a>(component: &Graph<'a>, ordering: TxnOrdering) -> Vec<Cycle<'a>> {
     let mut cycles: Vec<Cycle<'a>> = Vec::new();
     for (ordering, shape) in Kind::cycles(ordering) {
@@ -42,22 +45,25 @@ pub(super) fn find_cycles<'a>(component: &Graph<'a>, ordering: TxnOrdering) -> V
 
 /// A search for cycles of one shape.
 ///
-/// Each shape requires one type of dependency. For each link of that type, a breadth-first search looks for a path from the link's target
-/// back to its source.
+/// Each shape requires one type of dependency. For each link of that type, a breadth-first search looks for a
+/// path from the link's target back to its source.
 ///
-/// The search visits *states*: transactions, each possibly marked as reached by an anti-dependency ([`EdgeFilter::state`]).
-/// All searches share the same tables. Each entry carries a search id, so the tables need no clearing.
+/// The search visits *states*: transactions, each possibly marked as reached by an anti-dependency
+/// ([`EdgeFilter::state`]). All searches share the same tables. Each entry carries a search id, so the tables
+/// need no clearing.
 struct CycleSearch<'g, 'a> {
     graph: &'g Graph<'a>,
     first_dependency: Dependency,
     /// Which dependencies may follow the first one.
     filter: EdgeFilter,
-    /// The strongly connected component of each state, in reverse topological order: edges never lead to a greater number.
+    /// The strongly connected component of each state, in reverse topological order: edges never lead to a
+    /// greater number.
     components: Vec<usize>,
     component_sizes: Vec<usize>,
     /// The last visit of each state.
     visits: Vec<StateVisit<'a>>,
-    /// For each timeline, `(search id, index)`: that search has already visited the timeline's transactions from `index` on.
+    /// For each timeline, `(search id, index)`: that search has already visited the timeline's transactions
+    /// from `index` on.
     visited_suffixes: Vec<(usize, usize)>,
     /// Id of the current search, from 1.
     search_id: usize,
@@ -122,7 +128,8 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         shortest
     }
 
-    /// Finds by breadth-first search the shortest cycle that starts with `link` and has fewer than `length_limit` edges.
+    /// Finds by breadth-first search the shortest cycle that starts with `link` and has fewer than
+    /// `length_limit` edges.
     fn find_cycle_through(&mut self, link: TxnLink<'a>, length_limit: usize) -> Option<CycleSteps<'a>> {
         let start = self.filter.state(link.to, Some(link.dependency));
         self.goal = self.filter.state(link.from, None);
@@ -144,7 +151,8 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         None
     }
 
-    /// Returns an allowed edge from `state` to the transaction `goal_txn`, which closes the cycle. Prefers data dependencies.
+    /// Returns an allowed edge from `state` to the transaction `goal_txn`, which closes the cycle.
+    /// Prefers data dependencies.
     fn closing_edge(&self, state: usize, goal_txn: usize) -> Option<CycleEdge<'a>> {
         let txn = self.filter.txn(state);
         let is_closing = |link: &&TxnLink<'a>| {
@@ -170,13 +178,14 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         }
     }
 
-    /// Returns the transactions that began after `txn` ended, except those already returned during this search.
-    /// Returning all of them each time would take quadratic time.
+    /// Returns the transactions that began after `txn` ended, except those already returned during this
+    /// search. Returning all of them each time would take quadratic time.
     fn take_timeline_successors(&mut self, txn: usize) -> &'g [usize] {
         let timelines = &self.graph.timelines;
         let Some(start) = timelines.first_successor(txn) else { return &[] };
         let line = &timelines.lines[start.line];
-        // Transactions after the goal can lead back to it only if the goal is in a cycle. Otherwise skip them.
+        // Transactions after the goal can lead back to it only if the goal is in a cycle.
+        // Otherwise skip them.
         let is_goal_in_cycle = self.component_sizes[self.components[self.goal]] > 1;
         let mut end = match timelines.first_successor(self.filter.txn(self.goal)) {
             Some(after_goal) if after_goal.line == start.line && !is_goal_in_cycle => after_goal.index,
@@ -195,14 +204,16 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
 
     /// Queues the state `to`, if the state is new to this search and may lead to the goal.
     fn visit(&mut self, from: usize, edge: CycleEdge<'a>, to: usize, length: usize) {
-        // Edges never lead to a greater component number, so a state with a smaller one than the goal cannot reach it.
+        // Edges never lead to a greater component number, so a state with a smaller one than the goal cannot
+        // reach it.
         if self.components[to] >= self.components[self.goal] && self.visits[to].search_id < self.search_id {
             self.visits[to] = StateVisit { search_id: self.search_id, length, from, edge };
             self.queue.push_back(to);
         }
     }
 
-    /// Reconstructs the cycle by following parent pointers back from the state `last`. `None` if a transaction occurs twice.
+    /// Reconstructs the cycle by following parent pointers back from the state `last`.
+    /// `None` if a transaction occurs twice.
     fn trace_cycle(&self, last: usize, closing: CycleEdge<'a>) -> Option<CycleSteps<'a>> {
         let (mut steps, mut state) = (vec![(self.filter.txn(last), closing)], last);
         for _ in 0..self.visits[last].length {
@@ -211,7 +222,8 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             state = from;
         }
         steps.reverse();
-        // With `forbids_adjacent_rw` a transaction has two states, so a path can pass it twice. It then contains a shorter cycle.
+        // With `forbids_adjacent_rw` a transaction has two states, so a path can pass it twice.
+        // It then contains a shorter cycle.
         let is_repeated = |txn: usize| steps.iter().filter(|(step_txn, _)| *step_txn == txn).count() > 1;
         (!steps.iter().any(|(txn, _)| is_repeated(*txn))).then_some(steps)
     }

@@ -1,7 +1,7 @@
 //! Draws transactions as Maelstrom's generator does (jepsen.tests.cycle.append and wr).
 //!
-//! A few keys are in use at a time, some far more often than others. A key that was written often enough is replaced by a new one,
-//! so that lists stay short. This module knows no judge.
+//! A few keys are in use at a time, some far more often than others. A key that was written often enough is
+//! replaced by a new one, so that lists stay short. This module knows no judge.
 
 use super::config::Config;
 use super::step::{Step, Store};
@@ -36,7 +36,8 @@ impl TxnKeyPool {
         (0..length).map(|_| self.draw_step(stream)).collect()
     }
 
-    /// Draws a read or a write. If a write would exceed the key's `max_writes`, replaces the key and draws again.
+    /// Draws a read or a write.
+    /// If a write would exceed the key's `max_writes`, replaces the key and draws again.
     fn draw_step<S: Store>(&mut self, stream: &mut Stream) -> Step<S> {
         loop {
             let is_read = stream.below(2) == 0;

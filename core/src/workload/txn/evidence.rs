@@ -1,6 +1,8 @@
-//! What follows directly from the reads and writes of a history: dependencies between transactions, and anomalies without a cycle.
+//! What follows directly from the reads and writes of a history: dependencies between transactions, and
+//! anomalies without a cycle.
 //!
-//! Each type of store has its own rules; the rules that they share are here. This module knows no graph and no consistency model.
+//! Each type of store has its own rules; the rules that they share are here.
+//! This module knows no graph and no consistency model.
 
 use super::history::{History, KeyAccesses, KeyRead, Transaction, TxnStatus};
 use super::kind::Kind;
@@ -40,12 +42,14 @@ pub(super) struct Version<'a> {
 pub enum Rigour {
     /// As much as Elle infers.
     Elle,
-    /// More than Elle infers: an unanswered transaction counts as committed if one of its writes was read, and every read counts,
-    /// not only the first of a key. If the consistency model allows it, versions are also ordered by time or by client ([`VersionOrder`]).
+    /// More than Elle infers: an unanswered transaction counts as committed if one of its writes was read,
+    /// and every read counts, not only the first of a key. If the consistency model allows it, versions are
+    /// also ordered by time or by client ([`VersionOrder`]).
     Strict,
 }
 
-/// Extra information used to order the versions of a key, beyond the reads and writes within each transaction.
+/// Extra information used to order the versions of a key, beyond the reads and writes within each
+/// transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VersionOrder {
     /// No extra information.
@@ -109,9 +113,11 @@ pub(super) struct TxnLink<'a> {
     pub(super) before: Option<&'a Value>,
     /// The version that the second transaction read or wrote.
     pub(super) after: &'a Value,
-    /// The transactions that prove the order of the two versions, if that order is known only from real time or session order.
+    /// The transactions that prove the order of the two versions, if that order is known only from real time
+    /// or session order.
     pub(super) proof: Option<OrderProof>,
-    /// Whether no read shows `after`. The order of the versions then follows from this: unread versions are newer than read ones.
+    /// Whether no read shows `after`.
+    /// The order of the versions then follows from this: unread versions are newer than read ones.
     pub(super) is_unread: bool,
 }
 
@@ -126,7 +132,8 @@ impl<'a> TxnLink<'a> {
     }
 }
 
-/// Evidence for the order of two versions: an access to the older version ended before an access to the newer one began.
+/// Evidence for the order of two versions: an access to the older version ended before an access to the newer
+/// one began.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OrderProof {
     /// The transaction that accessed the older version.
@@ -190,7 +197,8 @@ impl<'a> Evidence<'a> {
 
     /// Reports a read of `value` that is invented, aborted (G1a), intermediate (G1b) or a future read.
     ///
-    /// `is_newest` says whether the read shows `value` as the key's latest write. `elle_if_invented` is called only if no client wrote it.
+    /// `is_newest` says whether the read shows `value` as the key's latest write.
+    /// `elle_if_invented` is called only if no client wrote it.
     pub(super) fn check_read<S: Store>(
         &mut self,
         history: &History<'a, S>,
@@ -220,7 +228,8 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Reports lost updates: several transactions read the same version of a key, and then all of them wrote the key.
+    /// Reports lost updates: several transactions read the same version of a key, and then all of them wrote
+    /// the key.
     pub(super) fn check_lost_updates<S: Store>(
         &mut self,
         txns: &[Transaction],

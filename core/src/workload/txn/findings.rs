@@ -1,4 +1,5 @@
-//! Collects all anomalies of a history, with and without cycles, and describes each in sentences. It computes no verdict.
+//! Collects all anomalies of a history, with and without cycles, and describes each in sentences.
+//! It computes no verdict.
 
 use super::cycle::{Cycle, CycleEdge, find_cycles};
 use super::evidence::{Anomaly, Dependency, Evidence, InElle, OrderProof, TxnLink, Witness};
@@ -60,7 +61,8 @@ impl TxnFindings {
         self.anomalies.iter().filter(|anomaly| is_forbidden(anomaly.kind)).collect()
     }
 
-    /// Returns the anomalies that fail the strict verdict: invented values, mismatched responses, and whatever `models` forbid.
+    /// Returns the anomalies that fail the strict verdict: invented values, mismatched responses, and
+    /// whatever `models` forbid.
     pub(super) fn violations(&self, models: &[Model]) -> Vec<&Anomaly> {
         let mut violations: Vec<&Anomaly> = self.anomalies.iter().collect();
         violations.retain(|anomaly| matches!(anomaly.kind, Kind::OtherSteps | Kind::Invented));
@@ -71,8 +73,8 @@ impl TxnFindings {
 
 /// Returns how Elle would report the cycle: under its kind, or only as an unclassified cycle.
 ///
-/// Elle ignores a real-time edge if a data dependency connects the same two transactions. The cycle then has another kind than the one
-/// that Elle searched for, which remains unclassified.
+/// Elle ignores a real-time edge if a data dependency connects the same two transactions.
+/// The cycle then has another kind than the one that Elle searched for, which remains unclassified.
 fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
     let next_txns = cycle.steps.iter().cycle().skip(1).map(|(txn, _)| *txn);
     let has_parallel_data_link = |((txn, edge), next): (&(usize, CycleEdge<'_>), usize)| {

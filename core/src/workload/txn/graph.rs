@@ -1,8 +1,10 @@
-//! Dependency graph of transactions, and its strongly connected components (Tarjan, 1972). Every cycle is inside one component.
+//! Dependency graph of transactions, and its strongly connected components (Tarjan, 1972).
+//! Every cycle is inside one component.
 //!
-//! Real time orders nearly all pairs of transactions, so explicit edges would need quadratic memory. Instead, transactions are sorted by
-//! invocation into a *timeline*. The *successors* of a transaction, those invoked after it ended, are a suffix of its timeline, so one
-//! index per transaction is enough. This module knows no anomaly.
+//! Real time orders nearly all pairs of transactions, so explicit edges would need quadratic memory. Instead,
+//! transactions are sorted by invocation into a *timeline*. The *successors* of a transaction, those invoked
+//! after it ended, are a suffix of its timeline, so one index per transaction is enough. This module knows no
+//! anomaly.
 
 use super::evidence::{Dependency, TxnLink};
 use super::history::Transaction;
@@ -17,7 +19,8 @@ pub(super) struct Graph<'a> {
     pub(super) txn_ids: Vec<usize>,
 }
 
-/// The order of transactions in time: one timeline for all transactions (real time), or one for each client (session order).
+/// The order of transactions in time: one timeline for all transactions (real time), or one for each client
+/// (session order).
 #[derive(Default)]
 pub(super) struct Timelines {
     /// The timelines, each with its transactions sorted by invocation.
@@ -65,7 +68,8 @@ impl Timelines {
         self.successors.iter().any(|successor| successor.index < self.lines[successor.line].len())
     }
 
-    /// Returns the timeline position of the first transaction invoked after `txn` ended. `None` if the graph has no timelines.
+    /// Returns the timeline position of the first transaction invoked after `txn` ended.
+    /// `None` if the graph has no timelines.
     pub(super) fn first_successor(&self, txn: usize) -> Option<TimelinePosition> {
         self.successors.get(txn).copied()
     }
@@ -86,8 +90,8 @@ pub(super) struct EdgeFilter {
     pub(super) max_dependency: Dependency,
     /// Whether a path may also follow the [`Timelines`], from a transaction to one that began after it ended.
     pub(super) uses_timelines: bool,
-    /// Whether a path is forbidden to use two anti-dependencies in a row. If so, each transaction has two search states: one for arriving
-    /// by an anti-dependency, and one for arriving by any other edge.
+    /// Whether a path is forbidden to use two anti-dependencies in a row. If so, each transaction has two
+    /// search states: one for arriving by an anti-dependency, and one for arriving by any other edge.
     pub(super) forbids_adjacent_rw: bool,
 }
 
@@ -100,7 +104,8 @@ impl EdgeFilter {
     }
 
     /// Returns the search state for reaching `txn` by an edge of type `dependency`.
-    /// The state is normally just `txn`. With `forbids_adjacent_rw` it is `2 * txn`, plus 1 after an anti-dependency.
+    /// The state is normally just `txn`.
+    /// With `forbids_adjacent_rw` it is `2 * txn`, plus 1 after an anti-dependency.
     pub(super) fn state(self, txn: usize, dependency: Option<Dependency>) -> usize {
         let follows_rw = self.forbids_adjacent_rw && dependency == Some(Dependency::Rw);
         txn * self.states_per_txn() + usize::from(follows_rw)
@@ -161,7 +166,8 @@ impl<'a> Graph<'a> {
         Graph { links, timelines: Timelines::new(txns, &txn_ids, ordering), txn_ids }
     }
 
-    /// Returns the strongly connected component of each search state. Components are numbered in reverse topological order.
+    /// Returns the strongly connected component of each search state.
+    /// Components are numbered in reverse topological order.
     pub(super) fn components(&self, filter: EdgeFilter) -> Vec<usize> {
         let state_count = self.links.len() * filter.states_per_txn();
         let mut edges = vec![Vec::new(); state_count];
@@ -181,8 +187,8 @@ impl<'a> Graph<'a> {
     }
 
     /// Adds the timelines to `edges`, the adjacency list of the search states.
-    /// Each timeline position becomes an extra vertex, with edges to its transaction and to the next position. Each state then needs
-    /// only one edge, to the position of its first successor.
+    /// Each timeline position becomes an extra vertex, with edges to its transaction and to the next
+    /// position. Each state then needs only one edge, to the position of its first successor.
     fn add_timeline_edges(&self, filter: EdgeFilter, edges: &mut Vec<Vec<usize>>) {
         let state_count = edges.len();
         let mut first_vertices = Vec::new();
@@ -210,7 +216,8 @@ pub(super) fn component_sizes(components: &[usize]) -> Vec<usize> {
     sizes
 }
 
-/// Returns the strongly connected component of each vertex of an adjacency list, by an iterative version of Tarjan's algorithm.
+/// Returns the strongly connected component of each vertex of an adjacency list, by an iterative version of
+/// Tarjan's algorithm.
 fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
     const UNVISITED: usize = usize::MAX;
     const UNASSIGNED: usize = usize::MAX;
@@ -238,7 +245,8 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
                 }
                 continue;
             }
-            // All edges are done. A vertex that reaches no earlier vertex on the stack is the root of a component.
+            // All edges are done.
+            // A vertex that reaches no earlier vertex on the stack is the root of a component.
             if low_link[vertex] == preorder[vertex] {
                 while let Some(member) = stack.pop() {
                     component[member] = component_count;

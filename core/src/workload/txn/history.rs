@@ -1,7 +1,8 @@
-//! Indexes a history: the outcome of each transaction, and the writes and reads of each key. It looks for no anomalies.
+//! Indexes a history: the outcome of each transaction, and the writes and reads of each key.
+//! It looks for no anomalies.
 //!
-//! As in Maelstrom, the steps of the response replace those of the request. For an unanswered transaction only the writes are known, and
-//! they may or may not have taken effect.
+//! As in Maelstrom, the steps of the response replace those of the request.
+//! For an unanswered transaction only the writes are known, and they may or may not have taken effect.
 
 use std::fmt;
 
@@ -21,7 +22,8 @@ pub(super) enum TxnStatus {
     Fail,
 }
 
-/// The client, times and outcome of a transaction. Its steps are in [`History`], so that this type need not be generic over the store.
+/// The client, times and outcome of a transaction.
+/// Its steps are in [`History`], so that this type need not be generic over the store.
 #[derive(Clone, Debug)]
 pub(super) struct Transaction {
     pub(super) client: ClientId,
@@ -69,7 +71,8 @@ pub struct History<'a, S: Store> {
     /// The steps of each transaction.
     pub(super) steps: Vec<&'a [Step<S>]>,
     pub(super) keys: IndexMap<&'a Value, KeyAccesses<'a, S>>,
-    /// The first `(key, value)` that was written twice. Reads of this value cannot be attributed to one write.
+    /// The first `(key, value)` that was written twice.
+    /// Reads of this value cannot be attributed to one write.
     pub(super) duplicate_write: Option<(&'a Value, &'a Value)>,
 }
 
@@ -94,7 +97,8 @@ impl<'a, S: Store> History<'a, S> {
         history
     }
 
-    /// Adds the writes of transaction `txn` to `keys`. Adds its reads only if the transaction was acknowledged.
+    /// Adds the writes of transaction `txn` to `keys`.
+    /// Adds its reads only if the transaction was acknowledged.
     fn index_txn(&mut self, txn: usize) {
         let (steps, status) = (self.steps[txn], self.txns[txn].status);
         for (index, step) in steps.iter().enumerate() {

@@ -1,9 +1,11 @@
-//! Judge for transactions: computes the verdicts, the figures and the problems. Other modules define the anomalies.
+//! Judge for transactions: computes the verdicts, the figures and the problems.
+//! Other modules define the anomalies.
 //!
-//! There are two verdicts. Maelstrom's verdict imitates its checker Elle, and so overlooks what Elle overlooks. The strict verdict decides
-//! whether the run passes: it also rejects invented values, responses that do not match their requests, and anomalies marked
-//! [`InElle::Missed`]. For registers, it orders versions by real time or session order if a consistency model guarantees that order.
-//! If that shows no anomaly, it searches an order of the remaining versions.
+//! There are two verdicts. Maelstrom's verdict imitates its checker Elle, and so overlooks what Elle
+//! overlooks. The strict verdict decides whether the run passes: it also rejects invented values, responses
+//! that do not match their requests, and anomalies marked [`InElle::Missed`]. For registers, it orders
+//! versions by real time or session order if a consistency model guarantees that order. If that shows no
+//! anomaly, it searches an order of the remaining versions.
 
 use std::cell::LazyCell;
 
@@ -173,7 +175,8 @@ fn find_anomalies<S: Store>(
     ordering: TxnOrdering,
     mut evidence: Evidence<'_>,
 ) -> TxnFindings {
-    // Elle does not pass a history without dependencies. A transaction's dependency on itself counts only for registers, not for lists.
+    // Elle does not pass a history without dependencies.
+    // A transaction's dependency on itself counts only for registers, not for lists.
     evidence.has_self_link &= S::KEEPS_SELF_LINKS;
     TxnFindings::new(txns, ordering, evidence, S::WROTE)
 }
@@ -184,8 +187,9 @@ fn latencies(txns: &[Transaction]) -> Times {
     Times::new("time_to_answer", acknowledged.map(|txn| Some(txn.completed.at.since(txn.invoked.at))))
 }
 
-/// Returns the anomalies for the strict verdict. Unlike Elle, it infers the order of versions from real time or session order, if the
-/// models guarantee that order. `find` returns the anomalies under one rule for ordering versions.
+/// Returns the anomalies for the strict verdict. Unlike Elle, it infers the order of versions from real time
+/// or session order, if the models guarantee that order. `find` returns the anomalies under one rule for
+/// ordering versions.
 fn strict_findings(
     models: &[Model],
     ordering: TxnOrdering,

@@ -1,7 +1,7 @@
 //! Kinds of anomalies, under Elle's names, and which kinds imply which.
 //!
-//! Cycles are classified after Adya ("Weak Consistency", 1999): by the number of anti-dependencies (rw), and by whether two of them
-//! are adjacent. This module knows no transaction.
+//! Cycles are classified after Adya ("Weak Consistency", 1999): by the number of anti-dependencies (rw), and
+//! by whether two of them are adjacent. This module knows no transaction.
 
 use std::fmt;
 
@@ -10,9 +10,11 @@ use serde::{Serialize, Serializer};
 /// A kind of anomaly, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// The steps in a response differ from those in the request. Maelstrom does not check this, and uses the steps of the response.
+    /// The steps in a response differ from those in the request.
+    /// Maelstrom does not check this, and uses the steps of the response.
     OtherSteps,
-    /// A read shows a value that no client wrote. Maelstrom's list checker crashes on this, and its register checker ignores it.
+    /// A read shows a value that no client wrote.
+    /// Maelstrom's list checker crashes on this, and its register checker ignores it.
     Invented,
     /// A read contradicts earlier steps of its own transaction.
     Internal,
@@ -75,7 +77,8 @@ impl Shape {
 }
 
 impl Kind {
-    /// Returns the cycle kinds to search for, worst first: pure data cycles, then cycles that also use `ordering`.
+    /// Returns the cycle kinds to search for, worst first: pure data cycles, then cycles that also use
+    /// `ordering`.
     pub(super) fn cycles(ordering: TxnOrdering) -> impl Iterator<Item = (TxnOrdering, Shape)> {
         let orderings = [Some(TxnOrdering::Data), (ordering != TxnOrdering::Data).then_some(ordering)];
         orderings.into_iter().flatten().flat_map(|ordering| Shape::ALL.map(|shape| (ordering, shape)))
@@ -128,7 +131,8 @@ impl Kind {
         }
     }
 
-    /// Returns whether this anomaly implies `other`. A model that forbids `other` then forbids this anomaly, too.
+    /// Returns whether this anomaly implies `other`.
+    /// A model that forbids `other` then forbids this anomaly, too.
     pub fn implies(self, other: Kind) -> bool {
         match (self, other) {
             (Kind::Cycle(ordering, shape), Kind::Cycle(other_ordering, other_shape)) => {

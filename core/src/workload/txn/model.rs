@@ -1,14 +1,16 @@
 //! Consistency models: which model is stronger than which, and which anomalies each one forbids.
 //!
-//! The definitions are Elle's, after Adya ("Weak Consistency", 1999), Bailis and others ("Highly Available Transactions", 2013) and
-//! Cerone and others ("A Framework for Transactional Consistency Models", 2015). This module knows no history.
+//! The definitions are Elle's, after Adya ("Weak Consistency", 1999), Bailis and others ("Highly Available
+//! Transactions", 2013) and Cerone and others ("A Framework for Transactional Consistency Models", 2015).
+//! This module knows no history.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::kind::{Kind, Shape, TxnOrdering};
 
-/// A consistency model. Models for single keys, such as "linearizable", are accepted but forbid nothing here, as in Maelstrom.
+/// A consistency model.
+/// Models for single keys, such as "linearizable", are accepted but forbid nothing here, as in Maelstrom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the names come from the literature; see `forbids`")]
@@ -66,7 +68,8 @@ pub(super) enum Isolation {
 /// What it takes to decide whether a history satisfies a model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// Only the anomalies that the model forbids: without them, there is an order of the versions that satisfies it.
+    /// Only the anomalies that the model forbids: without them, there is an order of the versions that
+    /// satisfies it.
     ByAnomalies,
     /// Also a search for an order of the versions.
     BySearch(Isolation),
@@ -282,7 +285,8 @@ pub(super) fn strongest(models: &[Model]) -> Vec<Model> {
     ALL.into_iter().filter(|model| models.contains(model) && !is_implied(*model)).collect()
 }
 
-/// Returns the strongest ordering of transactions that any of these models requires: real time, session, or only data dependencies.
+/// Returns the strongest ordering of transactions that any of these models requires: real time, session, or
+/// only data dependencies.
 ///
 /// Real time includes session order, because a client runs one transaction at a time.
 pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
@@ -290,7 +294,8 @@ pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
     [TxnOrdering::Realtime, TxnOrdering::Process].into_iter().find(requires).unwrap_or(TxnOrdering::Data)
 }
 
-/// Returns the names of the models that forbid any of these anomalies, as `(weakest models, all other models)`.
+/// Returns the names of the models that forbid any of these anomalies, as
+/// `(weakest models, all other models)`.
 pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
     let is_violated = |model: &Model| kinds.iter().any(|kind| model.forbids(*kind));
     let violated: Vec<Model> = ALL.into_iter().filter(is_violated).collect();

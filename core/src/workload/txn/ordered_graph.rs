@@ -1,8 +1,10 @@
-//! An acyclic graph that keeps a topological order while edges are added and removed. This module knows no transaction.
+//! An acyclic graph that keeps a topological order while edges are added and removed.
+//! This module knows no transaction.
 //!
-//! An edge that agrees with the order costs nothing. Any other edge moves the ancestors of its source in front of its target, so the work
-//! depends on how far the order was wrong, not on the size of the graph. The order is a linked list with increasing labels, after Dietz
-//! and Sleator ("Two Algorithms for Maintaining Order in a List", 1987).
+//! An edge that agrees with the order costs nothing. Any other edge moves the ancestors of its source in
+//! front of its target, so the work depends on how far the order was wrong, not on the size of the graph. The
+//! order is a linked list with increasing labels, after Dietz and Sleator ("Two Algorithms for Maintaining
+//! Order in a List", 1987).
 
 /// Distance between the labels of neighbours, where there is room.
 const LABEL_GAP: u64 = 1 << 24;
@@ -21,9 +23,11 @@ pub(super) type EdgeCycle<C> = Vec<Edge<C>>;
 /// An acyclic graph with a topological order.
 pub(super) struct OrderedGraph<C> {
     incoming: Vec<Vec<Edge<C>>>,
-    /// The place of each vertex in a circular list. One more entry, with the label 0, is the head of the list.
+    /// The place of each vertex in a circular list.
+    /// One more entry, with the label 0, is the head of the list.
     places: Vec<Place>,
-    /// For each vertex, the last search that visited it, and the edge that leads from it towards the start of that search.
+    /// For each vertex, the last search that visited it, and the edge that leads from it towards the start of
+    /// that search.
     visits: Vec<Option<(u64, Edge<C>)>>,
     search_id: u64,
     /// The number of vertices and edges that were visited so far.
@@ -44,7 +48,8 @@ impl<C: Copy> OrderedGraph<C> {
         let head = incoming.len();
         let mut places = vec![Place { label: 0, previous: head, next: head }; head + 1];
         let mut is_visited = vec![false; head];
-        // Depth-first search, backwards. Each frame holds a vertex and the number of its edges that were followed.
+        // Depth-first search, backwards.
+        // Each frame holds a vertex and the number of its edges that were followed.
         let mut stack: Vec<(usize, usize)> = Vec::new();
         for root in preferred.iter().copied().chain(0..head) {
             if !std::mem::replace(&mut is_visited[root], true) {
@@ -75,7 +80,8 @@ impl<C: Copy> OrderedGraph<C> {
         self.places[vertex].label
     }
 
-    /// Returns the vertices that adding `edges` would move, or a shortest cycle that starts with one of them. All must have the same target.
+    /// Returns the vertices that adding `edges` would move, or a shortest cycle that starts with one of them.
+    /// All must have the same target.
     pub(super) fn probe(&mut self, edges: &[Edge<C>]) -> Result<Vec<usize>, EdgeCycle<C>> {
         let Some(target) = edges.first().map(|edge| edge.to) else { return Ok(Vec::new()) };
         self.search_id += 1;
@@ -99,7 +105,8 @@ impl<C: Copy> OrderedGraph<C> {
         }
     }
 
-    /// Follows the edges of the current search from `first` back to its source. The edge that was probed comes first in the result.
+    /// Follows the edges of the current search from `first` back to its source.
+    /// The edge that was probed comes first in the result.
     fn trace_cycle(&self, first: Edge<C>) -> EdgeCycle<C> {
         let (mut cycle, mut vertex) = (vec![first], first.to);
         while vertex != first.from {
@@ -111,7 +118,8 @@ impl<C: Copy> OrderedGraph<C> {
         cycle
     }
 
-    /// Adds `edges`, unless they close a cycle. Returns the vertices that moved. All edges must have the same target.
+    /// Adds `edges`, unless they close a cycle. Returns the vertices that moved.
+    /// All edges must have the same target.
     pub(super) fn add(&mut self, edges: &[Edge<C>]) -> Result<Vec<usize>, EdgeCycle<C>> {
         let mut moved = self.probe(edges)?;
         let Some(target) = edges.first().map(|edge| edge.to) else { return Ok(moved) };

@@ -1,4 +1,5 @@
-//! The transactions that check a store after its faults, and the rule that it keeps acknowledged writes under every consistency model.
+//! The transactions that check a store after its faults, and the rule that it keeps acknowledged writes under
+//! every consistency model.
 
 use super::config::Config;
 use super::kind::TxnOrdering;

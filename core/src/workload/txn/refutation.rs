@@ -1,5 +1,6 @@
-//! Explains why transactions fit into no order: reduces them to a few, derives the order of their versions step by step, and shows the
-//! cycle that results. This module is used only after the search has proved that there is no order.
+//! Explains why transactions fit into no order: reduces them to a few, derives the order of their versions
+//! step by step, and shows the cycle that results. This module is used only after the search has proved that
+//! there is no order.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +23,8 @@ const MAX_NAMED_TXNS: usize = 12;
 /// An order of two versions, on the way to a cycle.
 struct Lemma {
     pair: VersionPair,
-    /// The cycle that the reverse order would close. `None` if the order is only one of two cases that both end in a cycle.
+    /// The cycle that the reverse order would close.
+    /// `None` if the order is only one of two cases that both end in a cycle.
     otherwise: Option<EdgeCycle<EdgeCause>>,
 }
 
@@ -38,7 +40,8 @@ type CycleKind = (TxnOrdering, Shape);
 /// A transaction of a cycle, with its edge to the next one.
 type CycleStep<'a> = (usize, CycleEdge<'a>);
 
-/// Returns the anomaly for `constraints`, which no order satisfies. `write_verb` names a write: "wrote" or "appended".
+/// Returns the anomaly for `constraints`, which no order satisfies.
+/// `write_verb` names a write: "wrote" or "appended".
 pub(super) fn explain(constraints: Constraints<'_>, write_verb: &str) -> Anomaly {
     let constraints = reduce(constraints);
     let txns = constraints.graph.txn_ids.clone();
@@ -89,7 +92,8 @@ fn reduce(mut constraints: Constraints<'_>) -> Constraints<'_> {
     constraints
 }
 
-/// Derives the order of all pairs of versions, until a cycle appears. Returns `None` if that takes too many steps.
+/// Derives the order of all pairs of versions, until a cycle appears.
+/// Returns `None` if that takes too many steps.
 fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
     let (mut lemmas, mut open) = (Vec::new(), Vec::new());
     let mut graph = match constraints.known_graph() {
@@ -122,7 +126,8 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
                 (None, otherwise) => Lemma { pair, otherwise },
                 (otherwise, None) => Lemma { pair: pair.reversed(), otherwise },
                 (Some(forward), Some(backward)) => {
-                    // The more blatant cycle rules its order out. The other one is what the store probably did.
+                    // The more blatant cycle rules its order out.
+                    // The other one is what the store probably did.
                     let kind = |cycle, pair| {
                         kind_of(constraints, &steps_of(constraints, &lemmas, Some(pair), cycle))
                     };
@@ -203,7 +208,8 @@ impl Refutation {
     }
 }
 
-/// Translates a cycle of vertices into one of transactions. An edge that belongs to none of the `lemmas` belongs to `tried`.
+/// Translates a cycle of vertices into one of transactions.
+/// An edge that belongs to none of the `lemmas` belongs to `tried`.
 fn steps_of<'a>(
     constraints: &Constraints<'a>,
     lemmas: &[Lemma],

@@ -1,8 +1,9 @@
-//! Registers that transactions read and write. If a transaction reads one version of a key and then writes another, the order of the two
-//! versions is known. Little is known about the order of blind writes.
+//! Registers that transactions read and write. If a transaction reads one version of a key and then writes
+//! another, the order of the two versions is known. Little is known about the order of blind writes.
 //!
-//! The rules are Elle's (Kingsbury and Alvaro, 2020). If the consistency model allows it, the strict verdict also orders versions by real
-//! time (see `version_times`) or by session order (see `sessions`). This module knows no graph.
+//! The rules are Elle's (Kingsbury and Alvaro, 2020). If the consistency model allows it, the strict verdict
+//! also orders versions by real time (see `version_times`) or by session order (see `sessions`). This module
+//! knows no graph.
 
 use super::evidence::{Dependency, Evidence, InElle, Rigour, TxnLink, Version, VersionOrder};
 use super::history::{History, KeyAccesses, KeyRead, KeyWrite, Transaction, TxnStatus};
@@ -48,7 +49,8 @@ impl Store for Registers {
     }
 }
 
-/// Finds the dependencies, and the anomalies that need no dependency cycle, key by key. `order` selects the rules that order versions.
+/// Finds the dependencies, and the anomalies that need no dependency cycle, key by key.
+/// `order` selects the rules that order versions.
 fn infer_evidence<'a>(history: &History<'a, Registers>, rigour: Rigour, order: VersionOrder) -> Evidence<'a> {
     let mut evidence = Evidence::default();
     evidence.check_response_steps(&history.txns);
@@ -119,7 +121,8 @@ struct RegisterVersions<'a, 'k> {
 }
 
 impl<'a> RegisterVersions<'a, '_> {
-    /// Adds the write-read, write-write and read-write dependencies of this key to `evidence`, and reports cyclic version orders.
+    /// Adds the write-read, write-write and read-write dependencies of this key to `evidence`, and reports
+    /// cyclic version orders.
     fn add_links(&self, order: VersionOrder, evidence: &mut Evidence<'a>) {
         let link = |from, dependency, before, after, to| {
             TxnLink::new((from, to), dependency, self.key, (before, after))
@@ -146,7 +149,8 @@ impl<'a> RegisterVersions<'a, '_> {
             }
         }
         match self.rigour {
-            // If a transaction read the version that it wrote later, Elle takes that version for its own successor.
+            // If a transaction read the version that it wrote later, Elle takes that version for its own
+            // successor.
             Rigour::Elle => {
                 for (value, to) in self.versions().filter(|(value, to)| readers(Some(value)).contains(to)) {
                     for reader in readers(Some(value)) {
@@ -191,7 +195,8 @@ impl<'a> RegisterVersions<'a, '_> {
         };
         for OrderedPair { older, newer, newer_writer: to, proof } in pairs {
             let writer = self.writer(older);
-            // If the two writers prove the order of the versions, the timeline already links them, so no write-write edge is needed.
+            // If the two writers prove the order of the versions, the timeline already links them, so no
+            // write-write edge is needed.
             let is_proved_by_writers = writer == Some(proof.earlier_txn) && proof.later_txn == to;
             let proof = (!is_proved_by_writers).then_some(proof);
             let edge = |from, dependency| TxnLink { proof, ..link(from, dependency, Some(older), newer, to) };
@@ -202,7 +207,8 @@ impl<'a> RegisterVersions<'a, '_> {
         }
     }
 
-    /// Returns whether `read` counts as a read of the store's state, as opposed to the transaction's own write.
+    /// Returns whether `read` counts as a read of the store's state, as opposed to the transaction's own
+    /// write.
     fn is_external(&self, read: &KeyRead<'a, Registers>) -> bool {
         let writer = || Some(self.accesses.writes.get(read.seen?)?.txn);
         read.is_first_access || (self.rigour == Rigour::Strict && writer() != Some(read.txn))
@@ -251,7 +257,8 @@ impl<'a> RegisterVersions<'a, '_> {
         self.accesses.writes.get(value).filter(|write| self.is_installed(write)).map(|write| write.txn)
     }
 
-    /// Returns whether the write created a version: it is the last write of the key in a committed transaction.
+    /// Returns whether the write created a version: it is the last write of the key in a committed
+    /// transaction.
     fn is_installed(&self, write: &KeyWrite) -> bool {
         write.is_last_write && self.committed[write.txn]
     }
@@ -262,7 +269,8 @@ impl<'a> RegisterVersions<'a, '_> {
         installed.map(|(value, write)| (*value, write.txn))
     }
 
-    /// Maps each version to the version that its writer had read. Reports a cycle among them to `evidence`, and then returns `None`.
+    /// Maps each version to the version that its writer had read.
+    /// Reports a cycle among them to `evidence`, and then returns `None`.
     fn acyclic_predecessors(&self, evidence: &mut Evidence<'a>) -> Option<Predecessors<'a>> {
         let mut first_read_by_txn: IndexMap<usize, &Value> = IndexMap::default();
         for read in self.first_reads() {
@@ -279,7 +287,8 @@ impl<'a> RegisterVersions<'a, '_> {
                 predecessors.insert(after, (before, txn));
             }
         }
-        // Follow the chain of predecessors from each version. A chain that returns to one of its own versions is a cycle.
+        // Follow the chain of predecessors from each version.
+        // A chain that returns to one of its own versions is a cycle.
         let mut acyclic: IndexSet<&Value> = IndexSet::default();
         for start in predecessors.keys() {
             let (mut path, mut current) = (IndexSet::<&Value>::default(), *start);

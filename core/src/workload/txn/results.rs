@@ -19,7 +19,8 @@ const MAX_LISTED_ANOMALIES: usize = 8;
 /// Maelstrom's name for a history in which no order between transactions is known.
 const EMPTY_GRAPH: &str = "empty-transaction-graph";
 
-/// The results of a transaction workload: the fields that Maelstrom prints, and in `strict` the anomalies that fail our strict verdict.
+/// The results of a transaction workload: the fields that Maelstrom prints, and in `strict` the anomalies
+/// that fail our strict verdict.
 #[derive(Clone, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct Figures<S: Store> {
@@ -97,8 +98,8 @@ impl<S: Store> Figures<S> {
 
 /// Returns the name under which Elle reports an anomaly.
 ///
-/// Elle names an unclassified cycle after the model that it violates, as in "PL-SS-cycle-exists". It omits such a cycle if another
-/// reported anomaly already violates that model; the result is then `None`.
+/// Elle names an unclassified cycle after the model that it violates, as in "PL-SS-cycle-exists".
+/// It omits such a cycle if another reported anomaly already violates that model; the result is then `None`.
 fn name_in_elle(anomaly: &Anomaly, all_anomalies: &[Anomaly]) -> Option<String> {
     let Kind::Cycle(_, shape) = anomaly.kind else { return Some(anomaly.kind.to_string()) };
     let (name, model) = match (anomaly.in_elle, shape) {
@@ -123,7 +124,8 @@ pub(super) fn count_by_kind(anomalies: &[&Anomaly]) -> ByKind<usize> {
     counts
 }
 
-/// Returns the first few anomalies of each kind, keyed by `name_of`. Leaves out the kinds for which `name_of` returns `None`.
+/// Returns the first few anomalies of each kind, keyed by `name_of`.
+/// Leaves out the kinds for which `name_of` returns `None`.
 fn examples<S: Store>(
     history: &History<'_, S>,
     anomalies: &[&Anomaly],

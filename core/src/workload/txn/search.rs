@@ -1,8 +1,10 @@
-//! Searches an order of each key's versions that closes no cycle. The problem is NP-complete, so the search has a budget of steps.
+//! Searches an order of each key's versions that closes no cycle.
+//! The problem is NP-complete, so the search has a budget of steps.
 //!
-//! It starts from the order of the responses, and looks only at pairs of versions that the current order gets wrong. First it adds each pair
-//! whose reverse would close a cycle, until nothing changes. Then it guesses. After a wrong guess it undoes only what depends on that guess
-//! (Ginsberg, "Dynamic Backtracking", 1993), so independent parts of a history are not searched again.
+//! It starts from the order of the responses, and looks only at pairs of versions that the current order gets
+//! wrong. First it adds each pair whose reverse would close a cycle, until nothing changes. Then it guesses.
+//! After a wrong guess it undoes only what depends on that guess (Ginsberg, "Dynamic Backtracking", 1993), so
+//! independent parts of a history are not searched again.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -94,7 +96,8 @@ impl<'c, 'a> Search<'c, 'a> {
         }
     }
 
-    /// Checks all keys until their order no longer changes. It is enough to check versions that are neighbours in the order.
+    /// Checks all keys until their order no longer changes.
+    /// It is enough to check versions that are neighbours in the order.
     fn repair(&mut self, mode: Mode) -> Result<(), NoOrder> {
         let constraints = self.constraints;
         for key in 0..constraints.keys.len() {
@@ -123,7 +126,8 @@ impl<'c, 'a> Search<'c, 'a> {
         if self.graph.steps > self.budget { Err(NoOrder::Undecided) } else { Ok(()) }
     }
 
-    /// Orders the two versions of `pair`. If both orders are possible, guesses the one that moves fewer transactions.
+    /// Orders the two versions of `pair`.
+    /// If both orders are possible, guesses the one that moves fewer transactions.
     fn choose(&mut self, pair: VersionPair, mode: Mode) -> Result<(), NoOrder> {
         let id = self.choices.len();
         let (pair, basis) = match self.constraints.probe((pair, id), &mut self.graph) {
@@ -145,7 +149,8 @@ impl<'c, 'a> Search<'c, 'a> {
             }
             let Err(cycle) = self.add_edges(id) else { continue };
             self.remove_edges(id);
-            // Reverse the latest guess that the cycle rests on. Then try this choice again, unless it rested on that guess.
+            // Reverse the latest guess that the cycle rests on.
+            // Then try this choice again, unless it rested on that guess.
             let mut basis = self.basis_of(&cycle);
             let Some(guess) = basis.guesses.pop_last() else {
                 return Err(NoOrder::Impossible(self.txns_behind(&basis)));

@@ -1,4 +1,5 @@
-//! A store that executes one transaction after the other. Every correct store must look like this to its clients.
+//! A store that executes one transaction after the other.
+//! Every correct store must look like this to its clients.
 
 use super::step::{Step, Store};
 use crate::base::hash::IndexMap;

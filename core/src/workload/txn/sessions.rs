@@ -1,7 +1,8 @@
-//! Infers the version order of a register from session order: if a client accessed version A and later B, then A is older.
+//! Infers the version order of a register from session order: if a client accessed version A and later B,
+//! then A is older.
 //!
-//! The rule holds if the store respects session order, and if each value is written only once. Elle's option `:sequential-keys?` uses the
-//! same rule. This module knows no graph.
+//! The rule holds if the store respects session order, and if each value is written only once.
+//! Elle's option `:sequential-keys?` uses the same rule. This module knows no graph.
 
 use super::evidence::OrderProof;
 use super::history::Transaction;
@@ -17,13 +18,15 @@ pub(super) struct VersionUse<'a> {
     pub(super) writer: usize,
 }
 
-/// Returns the pairs of versions that a client accessed consecutively. The `uses` of one transaction must be in the order of its steps.
+/// Returns the pairs of versions that a client accessed consecutively.
+/// The `uses` of one transaction must be in the order of its steps.
 pub(super) fn session_pairs<'a>(txns: &[Transaction], mut uses: Vec<VersionUse<'a>>) -> Vec<OrderedPair<'a>> {
     let txn = |version: &VersionUse<'_>| &txns[version.txn];
     uses.sort_by_key(|version| (txn(version).client, version.txn));
     let mut pairs = Vec::new();
     for client_uses in uses.chunk_by(|a, b| txn(a).client == txn(b).client) {
-        // The older access of a pair must be acknowledged: an unanswered transaction may take effect after the client's later transactions.
+        // The older access of a pair must be acknowledged: an unanswered transaction may take effect after
+        // the client's later transactions.
         let mut last_acknowledged: Option<(&VersionUse<'a>, _)> = None;
         for newer in client_uses {
             if let Some((older, acknowledged_at)) = last_acknowledged
@@ -42,11 +45,13 @@ pub(super) fn session_pairs<'a>(txns: &[Transaction], mut uses: Vec<VersionUse<'
     pairs
 }
 
-/// Returns a cycle in the version order, if there is one. The newer version of each returned pair is the older version of the next.
+/// Returns a cycle in the version order, if there is one.
+/// The newer version of each returned pair is the older version of the next.
 pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
     let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>> = IndexMap::default();
     pairs.iter().for_each(|pair| successors.entry(pair.older).or_default().push(pair));
-    // Depth-first search. `on_path` is the stack: each version with the index of its next edge to try. `path` has the edges between them.
+    // Depth-first search. `on_path` is the stack: each version with the index of its next edge to try.
+    // `path` has the edges between them.
     let mut explored: IndexSet<&Value> = IndexSet::default();
     for start in successors.keys() {
         let mut path: Vec<&OrderedPair<'a>> = Vec::new();

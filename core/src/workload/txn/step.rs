@@ -1,4 +1,5 @@
-//! A step of a transaction, a read or a write, with its JSON format: `["r", 1, null]`, `["append", 1, 2]`, `["w", 1, 2]`.
+//! A step of a transaction, a read or a write, with its JSON format: `["r", 1, null]`, `["append", 1, 2]`,
+//! `["w", 1, 2]`.
 //!
 //! The [`Store`] trait is also here, because the format of a step depends on it.
 
@@ -16,7 +17,8 @@ use crate::node::Data;
 use crate::workload::Verdict;
 use crate::workload::default_value::is_default;
 
-/// What differs between the list and the register workload: what a key holds, how it is written, and what a history reveals.
+/// What differs between the list and the register workload: what a key holds, how it is written, and what a
+/// history reveals.
 pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     /// Name of the workload.
     const NAME: &'static str;
@@ -28,12 +30,14 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     const WROTE: &'static str;
     /// Maelstrom's verdict on a history in which no order between transactions is known.
     const EMPTY: Verdict;
-    /// Whether Elle counts a transaction's dependency on itself as a known order, which avoids the [`EMPTY`](Store::EMPTY) verdict.
+    /// Whether Elle counts a transaction's dependency on itself as a known order, which avoids the
+    /// [`EMPTY`](Store::EMPTY) verdict.
     const KEEPS_SELF_LINKS: bool = false;
     /// What Elle does if a read shows a value that its own transaction writes only later.
     #[doc(hidden)]
     const FUTURE_READ_IN_ELLE: InElle = InElle::Reported;
-    /// Whether the strict judge infers more about the order of a key's versions than Elle, Maelstrom's checker, does.
+    /// Whether the strict judge infers more about the order of a key's versions than Elle, Maelstrom's
+    /// checker, does.
     const INFERS_BEYOND_ELLE: bool = false;
     /// Whether a read shows the order of all earlier writes of its key.
     #[doc(hidden)]
@@ -65,7 +69,8 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     #[doc(hidden)]
     fn evidence<'a>(history: &History<'a, Self>, rigour: Rigour) -> Evidence<'a>;
 
-    /// Like [`evidence`](Store::evidence) with [`Rigour::Strict`], but may also use `order` to order the versions of a key.
+    /// Like [`evidence`](Store::evidence) with [`Rigour::Strict`], but may also use `order` to order the
+    /// versions of a key.
     #[doc(hidden)]
     fn evidence_by_order<'a>(history: &History<'a, Self>, _order: VersionOrder) -> Evidence<'a> {
         Self::evidence(history, Rigour::Strict)
@@ -153,7 +158,8 @@ impl<'de, S: Store> Deserialize<'de> for Step<S> {
     }
 }
 
-/// Adds a hint to `error` if `raw` is a default value such as 0. The node then probably read a key that was never written.
+/// Adds a hint to `error` if `raw` is a default value such as 0.
+/// The node then probably read a key that was never written.
 fn add_null_hint<E: de::Error>(error: E, raw: &RawValue) -> E {
     match Value::parse(raw.get()) {
         Ok(value) if is_default(&value) => E::custom(format!("{error}{NULL_IF_UNWRITTEN}")),
@@ -161,7 +167,8 @@ fn add_null_hint<E: de::Error>(error: E, raw: &RawValue) -> E {
     }
 }
 
-/// Parses the third element of a step. Strips line and column from errors, because they would be relative to this element.
+/// Parses the third element of a step.
+/// Strips line and column from errors, because they would be relative to this element.
 fn parse_raw<T: DeserializeOwned, E: de::Error>(raw: &RawValue) -> Result<T, E> {
     serde_json::from_str(raw.get()).map_err(|error| {
         let text = error.to_string();

@@ -1,5 +1,5 @@
-//! Tests of the judge for transactions: a small history for each rule, and thousands of random histories, compared with a search of
-//! all orders.
+//! Tests of the judge for transactions: a small history for each rule, and thousands of random histories,
+//! compared with a search of all orders.
 
 use expect_test::expect;
 
@@ -49,7 +49,8 @@ fn entry<S: Store>(
     }
 }
 
-/// Parses a history with one transaction per line: client, start, end, outcome, and the steps in their JSON format.
+/// Parses a history with one transaction per line: client, start, end, outcome, and the steps in their JSON
+/// format.
 fn history<S: Store>(text: &str) -> History<S> {
     let line = |line: &str| {
         let [client, from, to, status, steps] = line.trim().splitn(5, ' ').collect::<Vec<_>>()[..] else {
@@ -394,7 +395,8 @@ fn a_register_does_not_go_back_to_an_older_value() {
     for values in [["1", "2", "1"], ["1", "2", "2"], ["2", "2", "1"]] {
         assert_eq!(judge_registers(&text(values)), "pass | fail cyclic-versions", "{values:?}");
     }
-    // A read that is concurrent with the writes can show either value, but not after another client saw the newer one.
+    // A read that is concurrent with the writes can show either value, but not after another client saw the
+    // newer one.
     let early = [writes, &read(12, "2"), &read(40, "1")].concat();
     assert_eq!(judge_registers(&early), "pass | pass");
     let text = text(["1", "2", "1"]);

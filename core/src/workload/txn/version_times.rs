@@ -1,7 +1,8 @@
-//! Infers the version order of a register from real time: if an access to version A ended before an access to B began, A is older.
+//! Infers the version order of a register from real time: if an access to version A ended before an access to
+//! B began, A is older.
 //!
-//! The rule holds if the store respects real time, and if each value is written only once. Elle's option `:linearizable-keys?` uses the
-//! same rule. This module does not know the dependency graph.
+//! The rule holds if the store respects real time, and if each value is written only once.
+//! Elle's option `:linearizable-keys?` uses the same rule. This module does not know the dependency graph.
 
 use super::evidence::OrderProof;
 use super::history::Transaction;
@@ -64,12 +65,13 @@ impl<'a> VersionTimes<'a> {
     }
 }
 
-/// Returns a cycle of two versions, each older than the other in real time, if there is one. Every longer cycle contains such a pair.
+/// Returns a cycle of two versions, each older than the other in real time, if there is one.
+/// Every longer cycle contains such a pair.
 pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
     versions.sort_by_key(|version| (version.first_ended.is_none(), version.first_ended));
     let ended_count = versions.partition_point(|version| version.first_ended.is_some());
-    // Among `versions[..=i]`, `latest[i]` is the index of the one with the greatest `last_began`. If a version is before any of them,
-    // it is before that one. So one comparison for each version is enough.
+    // Among `versions[..=i]`, `latest[i]` is the index of the one with the greatest `last_began`. If a
+    // version is before any of them, it is before that one. So one comparison for each version is enough.
     let mut latest: Vec<usize> = Vec::with_capacity(ended_count);
     for index in 0..ended_count {
         let version = &versions[index];
@@ -92,7 +94,8 @@ pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<Ordere
     for older in &*versions {
         let Some(end) = older.first_ended else { continue };
         let first_newer = versions.partition_point(|version| version.last_began.time <= end.time);
-        // Stop at the first version that is also newer than one already paired with `older`. From there on, transitivity gives the order.
+        // Stop at the first version that is also newer than one already paired with `older`.
+        // From there on, transitivity gives the order.
         let mut first_newer_end: Option<TxnTime> = None;
         for newer in versions[first_newer..].iter().filter(|newer| newer.value != older.value) {
             if first_newer_end.is_some_and(|end| newer.last_began.time > end.time) {

@@ -1,5 +1,6 @@
-//! [chitchat](https://crates.io/crates/chitchat), the cluster membership of Quickwit, as a program that speaks Maelstrom's protocol. It needs tokio
-//! and the system's clock, so rumormill runs it as a process in virtual time.
+//! [chitchat](https://crates.io/crates/chitchat), the cluster membership of Quickwit, as a program that
+//! speaks Maelstrom's protocol. It needs tokio and the system's clock, so rumormill runs it as a process in
+//! virtual time.
 
 use std::io::{BufRead, Write};
 use std::net::SocketAddr;

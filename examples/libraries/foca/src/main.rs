@@ -36,7 +36,8 @@ impl Identity for Id {
 struct Config {
     /// The size of the cluster for which foca's `Config::new_lan` is made.
     lan: u32,
-    /// How often foca announces itself to members that it has removed. Without this key, it does so every 65 s.
+    /// How often foca announces itself to members that it has removed.
+    /// Without this key, it does so every 65 s.
     reconnect: Option<Span>,
     /// Number of nodes that a new node knows: the first ones.
     seeds: usize,
@@ -74,7 +75,8 @@ struct FocaNode {
     disk: Disk,
 }
 
-/// The timer with which a node without members contacts the first nodes. All other numbers are timers of foca.
+/// The timer with which a node without members contacts the first nodes.
+/// All other numbers are timers of foca.
 const JOIN: u64 = 0;
 
 /// Turns foca's outputs into effects.

@@ -1,4 +1,5 @@
-//! The state machine of [iroh-gossip](https://crates.io/crates/iroh-gossip), HyParView and Plumtree, as a node of rumormill.
+//! The state machine of [iroh-gossip](https://crates.io/crates/iroh-gossip), HyParView and Plumtree, as a
+//! node of rumormill.
 
 use std::process::ExitCode;
 use std::sync::LazyLock;

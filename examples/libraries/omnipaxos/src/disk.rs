@@ -1,4 +1,5 @@
-//! The storage of OmniPaxos, as a value that the simulator can copy. There is no compaction and no reconfiguration.
+//! The storage of OmniPaxos, as a value that the simulator can copy.
+//! There is no compaction and no reconfiguration.
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::hash::{Hash, Hasher};

@@ -126,7 +126,8 @@ impl Node for PaxosNode {
     }
 
     fn invariants() -> Invariants<Self> {
-        // Clients notice a lost entry only if the other copies become unreachable, too. This notices it at the restart.
+        // Clients notice a lost entry only if the other copies become unreachable, too.
+        // This notices it at the restart.
         Invariants::<Self>::new().always("acknowledged entries are kept", |view| {
             for (id, node) in view.nodes() {
                 let acks = view.nodes().filter_map(|(_, leader)| leader.acks.get(&id));

@@ -17,7 +17,8 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// Writes the new entries, term and vote, without a sync. A restarted node learns the commit index from the leader.
+    /// Writes the new entries, term and vote, without a sync.
+    /// A restarted node learns the commit index from the leader.
     pub(crate) fn write(&mut self, ready: &Ready) {
         for entry in ready.entries() {
             self.log.truncate(entry.index as usize - 1);

@@ -76,7 +76,8 @@ impl Node for RaftNode {
 
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
         ctx.set_timer((), TICK);
-        // raft draws its election timeout from `thread_rng`. A draw from the seed replaces it, so that runs repeat.
+        // raft draws its election timeout from `thread_rng`.
+        // A draw from the seed replaces it, so that runs repeat.
         if self.raw.raft.election_elapsed == 0 {
             self.election_ticks = ctx.rng().random_range(ELECTION_TICKS);
         }

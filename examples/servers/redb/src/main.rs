@@ -1,4 +1,5 @@
-//! redb for g-set. The arguments are the bytes of each value, and the number of requests between two compactions.
+//! redb for g-set.
+//! The arguments are the bytes of each value, and the number of requests between two compactions.
 
 use std::error::Error;
 

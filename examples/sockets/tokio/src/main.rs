@@ -1,4 +1,5 @@
-//! A broadcast node with tokio. It pushes new values by UDP, and pulls all values by TCP each second, unless it is given an argument.
+//! A broadcast node with tokio.
+//! It pushes new values by UDP, and pulls all values by TCP each second, unless it is given an argument.
 
 use std::collections::BTreeSet;
 use std::io::Result;

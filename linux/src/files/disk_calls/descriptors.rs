@@ -1,7 +1,7 @@
 //! Keeps the calls without a path away from the machine's files.
 //!
-//! A process that reads a private file without a copy has the original open. Before the file changes, by any route, it gets its copy, and
-//! each such descriptor is opened again for that copy.
+//! A process that reads a private file without a copy has the original open. Before the file changes, by any
+//! route, it gets its copy, and each such descriptor is opened again for that copy.
 
 use std::os::unix::ffi::OsStrExt as _;
 use std::{fs, io};
@@ -17,7 +17,8 @@ use crate::system::proc::list_ids;
 use crate::table::{Attribute, CallPath, PathCall, Syscall};
 
 impl DiskCall<'_, '_> {
-    /// Handles a call that changes or locks a file through any descriptor. If that has the original open, the call begins again.
+    /// Handles a call that changes or locks a file through any descriptor.
+    /// If that has the original open, the call begins again.
     pub(super) fn change_attribute(&mut self, fd: u64, attribute: Attribute) -> Handled {
         if let Some(action) = self.guard_descriptor(fd as i32, attribute) {
             return Ok(Some(action));
@@ -75,7 +76,8 @@ impl DiskCall<'_, '_> {
         self.disk().find_lent(&link, &fs::metadata(&link).ok()?)
     }
 
-    /// Reopens the descriptors of a thread's process whose files have got a copy. Returns whether there were any.
+    /// Reopens the descriptors of a thread's process whose files have got a copy.
+    /// Returns whether there were any.
     pub(in crate::files) fn reopen_copied_files(&mut self) -> bool {
         let (count, pid) = (self.disk().count_held_copies(), self.caller.pid);
         if count == 0 || self.mount.checked_copies.insert(pid, count) == Some(count) {
@@ -86,7 +88,8 @@ impl DiskCall<'_, '_> {
             if let Some(file) = self.find_lent_file(fd)
                 && self.disk().find_held_copy(file).is_some()
             {
-                // If this fails, the descriptor still reads the original. Each change through it is checked again.
+                // If this fails, the descriptor still reads the original.
+                // Each change through it is checked again.
                 _ = self.reopen(fd, file);
                 has_reopened = true;
             }
@@ -94,7 +97,8 @@ impl DiskCall<'_, '_> {
         has_reopened
     }
 
-    /// Makes a descriptor refer to the copy of its file, at the same position. The thread begins its call again when it resumes.
+    /// Makes a descriptor refer to the copy of its file, at the same position.
+    /// The thread begins its call again when it resumes.
     fn reopen(&mut self, fd: i32, file: Inode) -> Result<(), Errno> {
         let copy = self.disk().find_held_copy(file).ok_or(libc::EIO)?;
         let Cursor { position, flags, .. } = Cursor::read(self.caller.tracee.0, fd as u64);

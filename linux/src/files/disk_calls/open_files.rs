@@ -1,6 +1,8 @@
-//! Follows the descriptors that matter to the disk: those with O_DIRECT, and those of files for which a close has an effect.
+//! Follows the descriptors that matter to the disk: those with O_DIRECT, and those of files for which a close
+//! has an effect.
 //!
-//! A file is closed with the last copy of its descriptor, also by an exit or an exec. So the tracer does not count calls, but looks in /proc.
+//! A file is closed with the last copy of its descriptor, also by an exit or an exec.
+//! So the tracer does not count calls, but looks in /proc.
 
 use std::ops::RangeInclusive;
 use std::os::unix::fs::MetadataExt as _;
@@ -30,7 +32,8 @@ pub(in crate::files) struct OpenFiles {
     watched: IndexSet<Descriptor>,
     /// Whether a descriptor has been closed since `watched` was checked.
     has_closed: bool,
-    /// The kernel never sees O_DIRECT, which not every real file system has. Copies of these descriptors lose it.
+    /// The kernel never sees O_DIRECT, which not every real file system has.
+    /// Copies of these descriptors lose it.
     direct: IndexSet<Descriptor>,
 }
 
@@ -93,7 +96,8 @@ impl DiskCall<'_, '_> {
         }
     }
 
-    /// Tells the disk which watched files have been closed, if this call follows a close, or is one that may follow an exit and depend on it.
+    /// Tells the disk which watched files have been closed, if this call follows a close, or is one that may
+    /// follow an exit and depend on it.
     pub(super) fn report_closed_files(&mut self) -> io::Result<()> {
         let files = &mut self.mount.open_files;
         let may_depend_on_close = match self.caller.call.row().owner {

@@ -1,4 +1,5 @@
-//! Handles the calls with paths. Where a path is private to the node, the kernel gets the real one for the time of the call.
+//! Handles the calls with paths.
+//! Where a path is private to the node, the kernel gets the real one for the time of the call.
 
 use std::ffi::OsStr;
 use std::fs::{self, Metadata};
@@ -58,7 +59,8 @@ pub(crate) fn to_path(bytes: &[u8]) -> &Path {
     Path::new(OsStr::from_bytes(bytes))
 }
 
-/// Pads an absolute path to a length that is the same in most folders. The kernel copies the path of a program to its stack.
+/// Pads an absolute path to a length that is the same in most folders.
+/// The kernel copies the path of a program to its stack.
 fn with_leading_slashes(path: Vec<u8>) -> Vec<u8> {
     const ALIGNMENT_BYTES: usize = 256;
     let padding = path.len().next_multiple_of(ALIGNMENT_BYTES) - path.len();
@@ -71,7 +73,8 @@ fn list_replacements(targets: &[Target]) -> Vec<Replacement> {
 }
 
 impl Mount {
-    /// After an exec, removes the real path from the name of the process, and from the first arguments of a script's interpreter.
+    /// After an exec, removes the real path from the name of the process, and from the first arguments of a
+    /// script's interpreter.
     pub(crate) fn hide_executed_path(&mut self, process: &mut Process) -> Option<()> {
         let ExecutedPath { real, given } = self.last_executed.take()?;
         if let Some(name) = to_path(&given).file_name()
@@ -83,7 +86,8 @@ impl Mount {
             if given.len() <= real.len() { given } else { lock(&self.disk).to_virtual(to_path(&real))? };
         hidden.resize(real.len(), 0);
         let memory = &process.memory;
-        // The stack begins with the number of arguments and their addresses. The line with #! may add one before the script.
+        // The stack begins with the number of arguments and their addresses.
+        // The line with #! may add one before the script.
         let words = memory.read_words(Tracee(process.pid).registers()?.rsp, 4).ok()?;
         let mut addresses = words[1..].iter().take(words[0] as usize);
         let address = addresses.find(|address| memory.read_string(**address).as_ref() == Some(&real))?;
@@ -242,7 +246,8 @@ impl DiskCall<'_, '_> {
         }
     }
 
-    /// Handles a call that reaches a stand-in without a private form, or would change a setting of the real kernel.
+    /// Handles a call that reaches a stand-in without a private form, or would change a setting of the real
+    /// kernel.
     fn guard_configuration(&mut self, usage: PathCall, target: &Target) -> Option<Action> {
         if target.place.is_on_disk || matches!(target.place.found, Found::Stub(_)) {
             return None;
@@ -257,8 +262,8 @@ impl DiskCall<'_, '_> {
         }
     }
 
-    /// If a call only reads through a stub, makes its path lead to the original. If it changes the file, makes a copy, and returns the
-    /// action that begins the call again.
+    /// If a call only reads through a stub, makes its path lead to the original.
+    /// If it changes the file, makes a copy, and returns the action that begins the call again.
     fn replace_stub(&mut self, usage: PathCall, targets: &mut [Target]) -> Option<Action> {
         // Of a renaming only the file matters that loses its name.
         let place = &mut targets[usize::from(usage == PathCall::Rename)].place;
@@ -309,10 +314,12 @@ impl DiskCall<'_, '_> {
         None
     }
 
-    /// Records it for the report if a call is about to change files of the machine that the user has not listed.
+    /// Records it for the report if a call is about to change files of the machine that the user has not
+    /// listed.
     ///
     /// # Errors
-    /// If all paths are private. The call has then found a file that no path has opened, as in /proc/self/exe of a script.
+    /// If all paths are private.
+    /// The call has then found a file that no path has opened, as in /proc/self/exe of a script.
     pub(super) fn check_change_of_machine(
         &mut self,
         usage: PathCall,
@@ -353,7 +360,8 @@ impl DiskCall<'_, '_> {
         Ok(())
     }
 
-    /// Gives a listed file virtual times and numbers if its path is redirected. Other calls get them after the disk has passed them on.
+    /// Gives a listed file virtual times and numbers if its path is redirected.
+    /// Other calls get them after the disk has passed them on.
     fn ask_host(&mut self, usage: PathCall, target: &Target) -> Option<Action> {
         if !target.place.is_redirected || !self.disk().is_exempt(&target.place.real) {
             return None;
@@ -365,7 +373,8 @@ impl DiskCall<'_, '_> {
         call.handle_path_call(usage, target.argument, None)
     }
 
-    /// Returns whether a thread has dropped its privileges, and may be unable to reach a file of the machine by its absolute path.
+    /// Returns whether a thread has dropped its privileges, and may be unable to reach a file of the machine
+    /// by its absolute path.
     fn is_locked_out(&self, file: &Path) -> bool {
         let is_closed = |folder: &Path| fs::metadata(folder).is_ok_and(|folder| folder.mode() & 0o001 == 0);
         let is_other_user = || {
@@ -468,7 +477,8 @@ impl DiskCall<'_, '_> {
         Ok(Some(Action::Continue))
     }
 
-    /// Handles a call that changes the size, the times or other attributes of a file. The last two are durable at once.
+    /// Handles a call that changes the size, the times or other attributes of a file.
+    /// The last two are durable at once.
     fn change_file(&mut self, usage: PathCall, targets: &[Target]) -> Handled {
         let (before, times) = (
             targets[0].metadata(),

@@ -1,6 +1,8 @@
-//! The paths of Unix sockets for a node with a disk. The kernel gets the real path, and the program gets its own back.
+//! The paths of Unix sockets for a node with a disk.
+//! The kernel gets the real path, and the program gets its own back.
 //!
-//! An address has room for 108 bytes. In place of a longer real path the kernel gets an alias, which is a link with a short path.
+//! An address has room for 108 bytes.
+//! In place of a longer real path the kernel gets an alias, which is a link with a short path.
 
 use std::fs::{self, Metadata};
 use std::io;
@@ -65,7 +67,8 @@ impl DiskCall<'_, '_> {
         to_address(&alias.map_err(to_errno)?).map(Some).ok_or(libc::ENAMETOOLONG)
     }
 
-    /// Carries out a bind(2) to a path. Returns the new file if it is not on the disk, or the thread's next action if the call fails.
+    /// Carries out a bind(2) to a path.
+    /// Returns the new file if it is not on the disk, or the thread's next action if the call fails.
     pub(crate) fn bind_with_disk(&mut self, text: &[u8]) -> Result<Option<Metadata>, Action> {
         let target = self.find_target(CallPath::of_descriptor(libc::AT_FDCWD), text).map_err(fail)?;
         if target.place.found != Found::Nothing {
@@ -116,7 +119,8 @@ impl DiskCall<'_, '_> {
         Some(Action::Return(0))
     }
 
-    /// Returns the path that the program has given for a socket which the kernel knows by a real path or an alias.
+    /// Returns the path that the program has given for a socket which the kernel knows by a real path or an
+    /// alias.
     fn find_given_name(&self, real: &Path) -> Option<Vec<u8>> {
         let disk = self.disk();
         let by_alias = || {

@@ -1,4 +1,5 @@
-//! Handles the calls that change the content of a file on the disk. The disk learns which bytes change, and refuses them if it is full.
+//! Handles the calls that change the content of a file on the disk.
+//! The disk learns which bytes change, and refuses them if it is full.
 
 use std::fs;
 use std::ops::Range;
@@ -86,7 +87,8 @@ impl DiskCall<'_, '_> {
         }
     }
 
-    /// Lets the kernel write only the first bytes of a call. Every such call has its data in the same two arguments.
+    /// Lets the kernel write only the first bytes of a call.
+    /// Every such call has its data in the same two arguments.
     fn write_beginning(&mut self, data: Data, message: &Message, byte_count: u64) -> Executed {
         let call = self.caller.call;
         let Data::Vector(..) = data else { return self.caller.execute(call.with_argument(2, byte_count)) };
@@ -113,7 +115,8 @@ impl DiskCall<'_, '_> {
         self.disk().note_log_text(&file.path, &data);
     }
 
-    /// Handles sync_file_range(2). It neither commits the journal nor flushes the cache of the device, so alone it protects nothing.
+    /// Handles sync_file_range(2).
+    /// It neither commits the journal nor flushes the cache of the device, so alone it protects nothing.
     pub(super) fn handle_range_sync(&mut self, fd: u64, start: u64, length: u64, flags: u32) -> Handled {
         let Some(file) = self.find_open_file(fd)? else { return Ok(None) };
         let bytes = start..if length == 0 { u64::MAX } else { start.saturating_add(length) };
@@ -135,7 +138,8 @@ impl DiskCall<'_, '_> {
         let Some((file, _)) = self.find_writable_file(target[0])? else { return Ok(None) };
         let thread = self.caller.tracee.0;
         let [from, to] = [source, target].map(|side| self.read_position(side));
-        // Whether the kernel can do these depends on the real file systems. Programs then read and write instead.
+        // Whether the kernel can do these depends on the real file systems.
+        // Programs then read and write instead.
         if kind == CopyKind::Range && self.find_open_file(source[0])?.is_none() {
             return Ok(Some(fail(libc::EXDEV)));
         }

@@ -1,4 +1,5 @@
-//! Answers about files that are the same in every run, whatever the real file system is: stat(2), statfs(2) and getdents64(2).
+//! Answers about files that are the same in every run, whatever the real file system is: stat(2), statfs(2)
+//! and getdents64(2).
 
 use std::fs::{self, Metadata};
 use std::io;
@@ -76,10 +77,11 @@ impl Disk {
         vec![EXT4, PAGE, total, free, free, total, free_inodes, 0, 255, PAGE, VALID_FLAGS, 0, 0, 0, 0]
     }
 
-    /// Lists a real folder from `position` on, as far as `capacity` bytes allow. Returns the records of getdents64(2) and the next
-    /// position, or `None` if not even one record fits.
+    /// Lists a real folder from `position` on, as far as `capacity` bytes allow.
+    /// Returns the records of getdents64(2) and the next position, or `None` if not even one record fits.
     ///
-    /// As in ext4, the position of an entry is a hash of its name. So it stays valid while other entries come and go.
+    /// As in ext4, the position of an entry is a hash of its name.
+    /// So it stays valid while other entries come and go.
     pub(crate) fn list(
         &mut self,
         folder: &Path,

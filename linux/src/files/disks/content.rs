@@ -1,7 +1,9 @@
-//! The content of one file on its way to the disk: dirty pages, writes in flight, the blocks and the size in the journal, and what is durable.
+//! The content of one file on its way to the disk: dirty pages, writes in flight, the blocks and the size in
+//! the journal, and what is durable.
 //!
-//! The plain version would read the whole file at each sync. With the dirty pages known, a sync costs only as much as was written. The
-//! exception is a file with a writable memory map, whose changes cannot be seen: it is compared with what was last written.
+//! The plain version would read the whole file at each sync. With the dirty pages known, a sync costs only as
+//! much as was written. The exception is a file with a writable memory map, whose changes cannot be seen: it
+//! is compared with what was last written.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -22,9 +24,11 @@ pub(super) struct Content {
     pub(super) durable: Image,
     /// The size that the next commit makes durable. Appended data counts only when it has a block.
     size: u64,
-    /// The pages that have a block with data. A change of such a page is written in place, and needs no commit.
+    /// The pages that have a block with data.
+    /// A change of such a page is written in place, and needs no commit.
     written: Extents,
-    /// The pages that have a block from fallocate(2). It reads as zeros until a commit records its first write.
+    /// The pages that have a block from fallocate(2).
+    /// It reads as zeros until a commit records its first write.
     preallocated: Extents,
     /// The pages that take up space, also those whose allocation is delayed.
     pub(super) extents: Extents,
@@ -54,7 +58,8 @@ pub(super) struct Version {
 /// An atomic change of a durable file. Its parts apply in this order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Update {
-    /// The bytes whose whole pages lose their blocks. If there is no upper bound, the file is cut off at the first.
+    /// The bytes whose whole pages lose their blocks.
+    /// If there is no upper bound, the file is cut off at the first.
     pub(super) freed: Range<u64>,
     pub(super) pages: BTreeMap<u64, Version>,
     pub(super) min_size: u64,
@@ -118,7 +123,8 @@ impl Content {
         self.extents.add(&to_pages(bytes));
     }
 
-    /// Returns the size that reaches the journal ahead of its data, if these bytes are appended to a block that has been written.
+    /// Returns the size that reaches the journal ahead of its data, if these bytes are appended to a block
+    /// that has been written.
     pub(super) fn find_size_ahead(&self, bytes: &Range<u64>, old_size: u64) -> Option<u64> {
         let (last, end) = (old_size / PAGE, bytes.end.min(old_size.next_multiple_of(PAGE)));
         (end > old_size && bytes.start < end && self.written.contains(last)).then_some(end)
@@ -137,7 +143,8 @@ impl Content {
         self.preallocated.add(pages);
     }
 
-    /// Records that these bytes have become a hole or, if they have no upper bound, that the file now ends at the first.
+    /// Records that these bytes have become a hole or, if they have no upper bound, that the file now ends at
+    /// the first.
     pub(super) fn free(&mut self, bytes: &Range<u64>, step: u64) -> Update {
         let (pages, old) =
             (to_whole_pages(bytes), (self.size, self.written.count(), self.preallocated.count()));
@@ -186,7 +193,8 @@ impl Content {
         })
     }
 
-    /// Adds the dirty pages with these bytes to their versions. Returns the update that a write of them makes.
+    /// Adds the dirty pages with these bytes to their versions.
+    /// Returns the update that a write of them makes.
     pub(super) fn read_dirty_pages(&mut self, file: &File, bytes: &Range<u64>) -> io::Result<Update> {
         let (size, mut update) =
             (file.metadata()?.len(), Update { min_size: self.size, ..Update::default() });

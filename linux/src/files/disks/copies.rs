@@ -24,12 +24,14 @@ const MAX_KEPT_SEEDS: usize = 20;
 /// The name of a kept node's folder for its working directory.
 const KEPT_WORKING_FOLDER: &str = "cwd";
 
-/// The runs whose disks a command has kept: for each seed the digest of its first failing run, and what the report says.
+/// The runs whose disks a command has kept: for each seed the digest of its first failing run, and what the
+/// report says.
 #[derive(Debug, Default)]
 pub struct KeptDisks(Mutex<IndexMap<u64, (String, String)>>);
 
 impl KeptDisks {
-    /// Keeps the disks of a failing run, if the user wants that and it is the first of its seed. Returns a line for the report.
+    /// Keeps the disks of a failing run, if the user wants that and it is the first of its seed.
+    /// Returns a line for the report.
     pub fn keep(&self, disks: &Disks, seed: u64, digest: String) -> Option<String> {
         let folder = lock(&disks.0).options.keep_in.as_ref()?.join(format!("seed-{seed}"));
         let mut kept = lock(&self.0);

@@ -1,6 +1,7 @@
 //! The disk of one node: its files and folders with their numbers, times and space.
 //!
-//! The tracer reports each change. `write_back`, `journal` and `syncs` decide when one becomes durable, and `power_loss` undoes the others.
+//! The tracer reports each change.
+//! `write_back`, `journal` and `syncs` decide when one becomes durable, and `power_loss` undoes the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -35,7 +36,8 @@ use crate::system::shortage;
 use crate::table::IpcKind;
 use crate::{DiskOptions, Incarnation, MachineOptions, PrivatePaths};
 
-/// The number of a file or folder as the program sees it. Numbers are given in order of creation, and never reused.
+/// The number of a file or folder as the program sees it.
+/// Numbers are given in order of creation, and never reused.
 pub(crate) type Inode = u64;
 
 pub(super) const ROOT: Inode = 2;
@@ -63,7 +65,8 @@ pub(crate) struct Disk {
     start_time: u64,
     pub(super) by_real_number: IndexMap<u64, Inode>,
     next_inode: Inode,
-    /// The numbers of the initial content are below this one. `None` once that content has been given to another user.
+    /// The numbers of the initial content are below this one.
+    /// `None` once that content has been given to another user.
     first_new_inode: Option<Inode>,
     /// All but folders and stubs. Each has a hidden link, so that a power loss can undo its removal.
     pub(super) files: BTreeMap<Inode, Content>,
@@ -78,7 +81,8 @@ pub(crate) struct Disk {
     pub(super) operations: Vec<Operation>,
     /// Whether one of them has changed a file, and no thread has waited for that reason since.
     pub(crate) has_new_change: bool,
-    /// The paths, as reports write them, that have lost a change in a power loss and have not been read since.
+    /// The paths, as reports write them, that have lost a change in a power loss and have not been read
+    /// since.
     pub(super) unread_losses: BTreeSet<String>,
     pub(super) log_text: LogText,
     /// The files that have had a sync_file_range(2) since their last sync.
@@ -100,7 +104,8 @@ pub(crate) struct Disk {
     pub(super) first_inherited_file: Option<String>,
     /// The real paths of Unix sockets, each with the path by which it was bound.
     pub(crate) socket_names: IndexMap<PathBuf, Vec<u8>>,
-    /// The ids of the node's System V objects, by the keys that its programs use. The real objects have no keys.
+    /// The ids of the node's System V objects, by the keys that its programs use.
+    /// The real objects have no keys.
     pub(crate) ipc_ids: IndexMap<(IpcKind, i32), i32>,
     pub(crate) ipc_objects: Leftovers,
     /// The first error of the real file system.
@@ -265,7 +270,8 @@ impl Disk {
         fs::set_permissions(&path, real.permissions()).and(result)
     }
 
-    /// Changes the content of a file, and counts the space that this takes or frees. Returns `None` for a file that no power loss can bring back.
+    /// Changes the content of a file, and counts the space that this takes or frees.
+    /// Returns `None` for a file that no power loss can bring back.
     pub(super) fn change_content<T>(
         &mut self,
         file: Inode,
@@ -288,7 +294,8 @@ impl Disk {
         opened.and_then(|opened| self.change_content(file, |content| change(content, &opened))).transpose()
     }
 
-    /// Returns whether this many pages are free. Like ext4, it commits the journal before it gives up, which frees replaced files.
+    /// Returns whether this many pages are free.
+    /// Like ext4, it commits the journal before it gives up, which frees replaced files.
     pub(super) fn has_room(&mut self, pages: u64) -> bool {
         let fits = |disk: &Disk| pages <= disk.capacity_pages.saturating_sub(disk.used_pages);
         if !fits(self) {
@@ -332,7 +339,8 @@ impl Disk {
         self.change_content(file, |content| content.has_unseen_writes = true);
     }
 
-    /// Gives the data folder and its initial content to the first user to whom a process of root changes, as a package would.
+    /// Gives the data folder and its initial content to the first user to whom a process of root changes, as
+    /// a package would.
     pub(crate) fn hand_over_to(&mut self, user: u32) -> io::Result<()> {
         let Some(first_new) = self.first_new_inode.take() else { return Ok(()) };
         for (path, real) in walk(&self.root().join(DATA))? {
@@ -352,7 +360,8 @@ pub(super) fn sorted_names(folder: &Path) -> io::Result<Vec<OsString>> {
     Ok(names)
 }
 
-/// Returns a folder and all that is in it, parents first. Leaves out the content of folders that cannot be read.
+/// Returns a folder and all that is in it, parents first.
+/// Leaves out the content of folders that cannot be read.
 pub(super) fn walk(folder: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
     let (mut found, mut pending) = (Vec::new(), vec![folder.to_owned()]);
     while let Some(path) = pending.pop() {

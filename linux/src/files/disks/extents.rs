@@ -1,4 +1,5 @@
-//! Sets of the pages of a file, such as those that take up space. They are counted here, because real file systems count differently.
+//! Sets of the pages of a file, such as those that take up space.
+//! They are counted here, because real file systems count differently.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

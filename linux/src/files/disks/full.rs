@@ -58,7 +58,8 @@ impl Disk {
         fits
     }
 
-    /// Returns the beginning of `bytes` that fits into a file of this size. Pages that it already has need no space.
+    /// Returns the beginning of `bytes` that fits into a file of this size.
+    /// Pages that it already has need no space.
     pub(crate) fn claim_bytes(
         &mut self,
         file: Inode,

@@ -1,6 +1,8 @@
-//! The journal of a disk: changes of folders, and of the sizes and blocks of files, wait here until a commit makes them durable.
+//! The journal of a disk: changes of folders, and of the sizes and blocks of files, wait here until a commit
+//! makes them durable.
 //!
-//! In the ordered model these changes are the running transaction of ext4. Steps order all changes and syncs of a disk.
+//! In the ordered model these changes are the running transaction of ext4.
+//! Steps order all changes and syncs of a disk.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -14,7 +16,8 @@ use rumormill_node::base::hash::IndexMap;
 use super::content::Update;
 use super::disk::{Disk, Inode};
 
-/// Number of changes at which the journal is committed without a sync. It limits memory, and the time that a sync takes to compute.
+/// Number of changes at which the journal is committed without a sync.
+/// It limits memory, and the time that a sync takes to compute.
 const MAX_CHANGES: usize = 4_096;
 
 /// Number of written pages in the changes at which the same happens.
@@ -27,11 +30,13 @@ pub(super) struct Journal {
     last_event: u64,
     /// The step up to which ext4 has committed all changes. The strict model may still lose some of them.
     pub(super) committed_step: u64,
-    /// The durable entries of each folder, each with the step that has set it. `None` keeps an earlier change from undoing a removal.
+    /// The durable entries of each folder, each with the step that has set it.
+    /// `None` keeps an earlier change from undoing a removal.
     names: IndexMap<Inode, BTreeMap<OsString, (u64, Option<Inode>)>>,
     /// Changes that are not durable yet, in the order in which they become so.
     changes: Vec<Change>,
-    /// How many entries in `names` and `changes` lead to each file or folder. An open file without a name counts as one.
+    /// How many entries in `names` and `changes` lead to each file or folder.
+    /// An open file without a name counts as one.
     references: IndexMap<Inode, u32>,
 }
 
@@ -132,8 +137,9 @@ impl Journal {
         }
     }
 
-    /// Records the pages that a sync writes, and returns the step of that change. It goes before the sizes of the appends that have just
-    /// been made: nothing has come between those and the sync, so no commit has one without the other.
+    /// Records the pages that a sync writes, and returns the step of that change. It goes before the sizes of
+    /// the appends that have just been made: nothing has come between those and the sync, so no commit has
+    /// one without the other.
     pub(super) fn record_sync_write(&mut self, file: Inode, update: Update) -> u64 {
         let earlier = self.changes.iter().rposition(|change| change.step <= self.last_event);
         let step = self.next_step();
@@ -286,7 +292,8 @@ impl Disk {
         self.release(Vec::from_iter(target));
     }
 
-    /// Removes and returns the changes that are not durable. The caller must undo them, and then call `forget_changes`.
+    /// Removes and returns the changes that are not durable.
+    /// The caller must undo them, and then call `forget_changes`.
     pub(super) fn take_changes(&mut self) -> Vec<Change> {
         std::mem::take(&mut self.journal.changes)
     }

@@ -1,8 +1,10 @@
-//! The machine's own files as a node sees them through its disk: it reads the originals, and its first change to one makes a private copy.
+//! The machine's own files as a node sees them through its disk: it reads the originals, and its first change
+//! to one makes a private copy.
 //!
-//! The folder `host` of the disk stands for the machine's root. An entry is revealed in it when a path first leads there: a folder as
-//! an empty folder, and a file as a stub, which is a link to the original. So the kernel can do all the rest, and unused files cost nothing.
-//! An original that the node reaches in several ways, by hard links or by a descriptor, has one copy for all of them, which is held forever.
+//! The folder `host` of the disk stands for the machine's root. An entry is revealed in it when a path first
+//! leads there: a folder as an empty folder, and a file as a stub, which is a link to the original. So the
+//! kernel can do all the rest, and unused files cost nothing. An original that the node reaches in several
+//! ways, by hard links or by a descriptor, has one copy for all of them, which is held forever.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, Metadata, Permissions};
@@ -25,7 +27,8 @@ use super::resolver::Errno;
 use crate::files::host::FileId;
 use crate::ptrace::memory::NANOS_PER_SECOND;
 
-/// Revealed entries have numbers from this one on. They are hashes of paths, so other files of the machine do not change them.
+/// Revealed entries have numbers from this one on.
+/// They are hashes of paths, so other files of the machine do not change them.
 pub(super) const FIRST_REVEALED_INODE: Inode = 1 << 62;
 
 #[derive(Debug, Default)]
@@ -40,7 +43,8 @@ pub(super) struct LowerLayer {
     held_count: usize,
     /// Absolute paths of the machine that are private, because a private link leads there.
     claimed: IndexSet<PathBuf>,
-    /// The revealed entries that the node has renamed or linked, and the stand-ins. Their paths lead the kernel elsewhere.
+    /// The revealed entries that the node has renamed or linked, and the stand-ins.
+    /// Their paths lead the kernel elsewhere.
     moved: IndexSet<Inode>,
     /// The highest number of a file or link from `--disk-from`.
     last_initial_file: Inode,
@@ -118,7 +122,8 @@ impl Disk {
         let inode = self.inode(fs::metadata(&folder)?.ino());
         self.lower.add_folder(inode, PathBuf::from("/"));
         for name in self.project.real().to_owned().iter().skip(1) {
-            // A process that drops its privileges keeps its working directory, even if it may not enter the folders above.
+            // A process that drops its privileges keeps its working directory, even if it may not enter the
+            // folders above.
             fs::set_permissions(&folder, Permissions::from_mode(fs::metadata(&folder)?.mode() | 0o111))?;
             self.reveal(&folder, name)?;
             folder.push(name);
@@ -126,7 +131,8 @@ impl Disk {
         Ok(())
     }
 
-    /// Reveals an entry of a real folder of the disk, if the machine has it and the node has not decided otherwise.
+    /// Reveals an entry of a real folder of the disk, if the machine has it and the node has not decided
+    /// otherwise.
     pub(super) fn reveal(&mut self, folder: &Path, name: &OsStr) -> io::Result<()> {
         let Ok(real) = fs::metadata(folder) else { return Ok(()) };
         let parent = self.inode(real.ino());
@@ -190,7 +196,8 @@ impl Disk {
         Ok(inode)
     }
 
-    /// Reveals all entries of a real folder of the disk, except real paths and the disks of nodes. Does nothing for any other path.
+    /// Reveals all entries of a real folder of the disk, except real paths and the disks of nodes.
+    /// Does nothing for any other path.
     pub(crate) fn reveal_all(&mut self, folder: &Path) -> io::Result<()> {
         let Some(real) = fs::symlink_metadata(folder).ok().filter(|real| real.is_dir()) else {
             return Ok(());
@@ -209,9 +216,11 @@ impl Disk {
         Ok(())
     }
 
-    /// Prepares a listing of a real folder of the disk. Returns the machine's regular files in it that are not revealed, with their numbers.
+    /// Prepares a listing of a real folder of the disk.
+    /// Returns the machine's regular files in it that are not revealed, with their numbers.
     ///
-    /// The plain version reveals them, too. But Python lists hundreds of modules at each start, and opens few of them.
+    /// The plain version reveals them, too.
+    /// But Python lists hundreds of modules at each start, and opens few of them.
     pub(super) fn reveal_all_but_files(&mut self, folder: &Path) -> io::Result<IndexMap<OsString, Inode>> {
         let mut files = IndexMap::default();
         let inode = self.inode(fs::metadata(folder)?.ino());
@@ -245,7 +254,8 @@ impl Disk {
         inode >= FIRST_REVEALED_INODE && !self.lower.moved.contains(&inode)
     }
 
-    /// Undoes all changes in a folder of the machine, as a boot does. The working directory stays, because a disk may be mounted there.
+    /// Undoes all changes in a folder of the machine, as a boot does.
+    /// The working directory stays, because a disk may be mounted there.
     pub(super) fn undo_changes_in(&mut self, original: &str) -> io::Result<()> {
         let host = self.root().join(HOST);
         let kept = PathBuf::from_iter(host.iter().chain(self.project.real().iter().skip(1)));
@@ -292,10 +302,12 @@ impl Disk {
         }
     }
 
-    /// If a link of /proc leads to an original that stands for a private file, returns that file. `real` describes what it leads to.
+    /// If a link of /proc leads to an original that stands for a private file, returns that file.
+    /// `real` describes what it leads to.
     pub(crate) fn find_lent(&self, link: &Path, real: &Metadata) -> Option<Inode> {
         let inode = *self.lower.shared_by_original.get(&FileId::of(real))?;
-        // The link of a descriptor shows its rights, for the owner only. A regular file that is writable has been opened by its real path.
+        // The link of a descriptor shows its rights, for the owner only.
+        // A regular file that is writable has been opened by its real path.
         let is_writable = fs::symlink_metadata(link).ok()?.mode() & 0o222 == 0o200;
         (!is_writable || !real.is_file()).then_some(inode)
     }
@@ -327,7 +339,8 @@ impl Disk {
         shared.map_or(names, |shared| (names + shared.unrevealed_names).saturating_sub(1))
     }
 
-    /// Returns whether a file has lost its last name. The kernel does not know that, because the disk keeps hidden ones.
+    /// Returns whether a file has lost its last name.
+    /// The kernel does not know that, because the disk keeps hidden ones.
     pub(crate) fn is_removed(&mut self, real: &Metadata) -> bool {
         let file = self.inode(real.ino());
         self.files.contains_key(&file) && !self.nameless.contains(&file) && self.count_names(file, real) == 0
@@ -338,7 +351,8 @@ impl Disk {
         self.lower.held_count
     }
 
-    /// Returns the real path that the copy of a shared file has whatever happens to its names, or `None` if there is no copy.
+    /// Returns the real path that the copy of a shared file has whatever happens to its names, or `None` if
+    /// there is no copy.
     pub(crate) fn find_held_copy(&self, file: Inode) -> Option<PathBuf> {
         let is_held = self.lower.shared.contains_key(&file) && !self.lower.stubs.contains_key(&file);
         is_held.then(|| self.root().join(format!("{HELD}/{file}")))
@@ -358,7 +372,8 @@ impl Disk {
         Ok((folder, inode))
     }
 
-    /// Replaces a stub by a copy of its original. `path` is the real path by which the program has reached it.
+    /// Replaces a stub by a copy of its original.
+    /// `path` is the real path by which the program has reached it.
     ///
     /// # Errors
     /// If the disk is full, or the original is a device.
@@ -418,7 +433,8 @@ impl Disk {
         Ok(())
     }
 
-    /// Notes that the node opens a file of the machine to change it. Its content may be what an earlier run has left.
+    /// Notes that the node opens a file of the machine to change it.
+    /// Its content may be what an earlier run has left.
     pub(crate) fn note_inherited(&mut self, path: &Path) {
         // A script that edits the configuration of a package means to begin with its content.
         let is_installed = ["/etc", "/usr"].iter().any(|folder| self.shorten(path).starts_with(folder));
@@ -431,7 +447,8 @@ impl Disk {
     }
 }
 
-/// Gives a real file or folder of the disk these permissions for the time of an action. The node may have taken them away.
+/// Gives a real file or folder of the disk these permissions for the time of an action.
+/// The node may have taken them away.
 pub(crate) fn with_rights<T>(
     path: &Path,
     rights: u32,

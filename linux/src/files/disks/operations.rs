@@ -1,4 +1,5 @@
-//! The list of what programs have done to a disk, for the observers of a run. The model of the disk never reads it.
+//! The list of what programs have done to a disk, for the observers of a run.
+//! The model of the disk never reads it.
 
 use std::path::{Path, PathBuf};
 
@@ -25,7 +26,8 @@ impl Operation {
 }
 
 impl Disk {
-    /// Notes an operation on these real paths. A write is merged with the operation before it, if that is a write to the same file.
+    /// Notes an operation on these real paths.
+    /// A write is merged with the operation before it, if that is a write to the same file.
     pub(crate) fn note_operation(&mut self, call: FileCall, paths: &[&Path], bytes: Option<u64>) {
         self.has_new_change |= call.is_structural() || matches!(call, FileCall::Write | FileCall::Extend);
         match self.operations.last_mut() {
@@ -41,7 +43,8 @@ impl Disk {
         }
     }
 
-    /// Notes that a program tries to read a file, if it is the first to do so since the file has lost a change.
+    /// Notes that a program tries to read a file, if it is the first to do so since the file has lost a
+    /// change.
     pub(crate) fn note_read(&mut self, path: &Path) {
         if !self.unread_losses.is_empty() && self.unread_losses.remove(&self.describe(path)) {
             self.push_operation(Operation::new(FileCall::Read, &[path]));
@@ -100,7 +103,8 @@ impl Disk {
     }
 }
 
-/// Replaces the name that /proc gives to a file from O_TMPFILE, such as `#81 (deleted)`. Its number differs from run to run.
+/// Replaces the name that /proc gives to a file from O_TMPFILE, such as `#81 (deleted)`.
+/// Its number differs from run to run.
 fn hide_real_number(path: &Path) -> PathBuf {
     let name = path.file_name().unwrap_or_default().as_encoded_bytes();
     let is_nameless = name.starts_with(b"#") && name.ends_with(b" (deleted)");

@@ -1,4 +1,5 @@
-//! The layout of a disk, and its real paths as programs and reports name them. The [resolver](super::resolver) translates the other way.
+//! The layout of a disk, and its real paths as programs and reports name them.
+//! The [resolver](super::resolver) translates the other way.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -50,7 +51,8 @@ impl Disk {
         Path::new(MOUNT_POINT).iter().chain([OsStr::new(HOST)]).chain(path.iter().skip(1)).collect()
     }
 
-    /// Returns the fixed form of a path of the machine, if it lies in the project and is not one of the listed real paths.
+    /// Returns the fixed form of a path of the machine, if it lies in the project and is not one of the
+    /// listed real paths.
     pub(crate) fn to_fixed(&self, path: &Path) -> Option<PathBuf> {
         if self.is_exempt(path) { None } else { self.project.to_fixed(path) }
     }
@@ -61,7 +63,8 @@ impl Disk {
         Some(self.inode(real.ino()))
     }
 
-    /// Returns whether the simulator itself goes through the folder at this real path. A link with that name would lead it to the machine.
+    /// Returns whether the simulator itself goes through the folder at this real path.
+    /// A link with that name would lead it to the machine.
     pub(crate) fn is_reserved(&self, real: &Path) -> bool {
         UNLISTED.iter().chain([&TEMPORARY]).any(|name| real == self.root().join(name))
     }
@@ -88,7 +91,8 @@ impl Disk {
         self.to_private(self.project.real())
     }
 
-    /// Returns the listed paths whose names belong to this real folder of the disk, by those names. They need not exist.
+    /// Returns the listed paths whose names belong to this real folder of the disk, by those names.
+    /// They need not exist.
     pub(super) fn list_real_paths_in(&self, folder: &Path) -> BTreeMap<OsString, PathBuf> {
         let (PrivatePaths::AllExcept(listed), Ok(rest)) =
             (&self.private_paths, folder.strip_prefix(self.root().join(HOST)))
@@ -100,8 +104,9 @@ impl Disk {
         children.filter_map(|path| Some((path.file_name()?.to_owned(), path.clone()))).collect()
     }
 
-    /// Returns the real folders below which the node can change files, if it cannot do so everywhere. These are the parents of the disk
-    /// and of the listed paths, because each of those may be removed and created again.
+    /// Returns the real folders below which the node can change files, if it cannot do so everywhere. These
+    /// are the parents of the disk and of the listed paths, because each of those may be removed and created
+    /// again.
     pub(crate) fn list_writable_folders(&self) -> Vec<PathBuf> {
         let PrivatePaths::AllExcept(listed) = &self.private_paths else { return Vec::new() };
         let paths = listed.iter().map(PathBuf::as_path).chain([self.root()]);

@@ -26,7 +26,8 @@ const RANGE_SYNC_REMARK: &str = " (sync_file_range makes nothing durable)";
 const MAX_PREFIX_STATES: u64 = 8;
 
 impl Disk {
-    /// Like `lose_power`, for the state with this number from 1 on: first the longest prefixes of the journal, and then random states.
+    /// Like `lose_power`, for the state with this number from 1 on: first the longest prefixes of the
+    /// journal, and then random states.
     pub(super) fn lose_power_in_state(&mut self, number: u32) -> io::Result<Option<String>> {
         let (number, length) = (u64::from(number), self.journal.change_count() as u64);
         if number > length.min(MAX_PREFIX_STATES) {
@@ -36,7 +37,8 @@ impl Disk {
         self.lose_power(None)
     }
 
-    /// Loses all that is not durable or, with a `stream`, a random part of it. The node's processes must never run again.
+    /// Loses all that is not durable or, with a `stream`, a random part of it.
+    /// The node's processes must never run again.
     ///
     /// Returns all that is lost, in phrases that follow "n1 loses" and are separated by "; ".
     pub(super) fn lose_power(&mut self, mut stream: Option<&mut Stream>) -> io::Result<Option<String>> {
@@ -140,7 +142,8 @@ impl Disk {
         Ok(losses)
     }
 
-    /// Creates a folder with its durable entries. Under the strict model a folder can have two durable names; it keeps the first.
+    /// Creates a folder with its durable entries.
+    /// Under the strict model a folder can have two durable names; it keeps the first.
     fn rebuild(&mut self, folder: Inode, path: &Path, visited: &mut IndexSet<Inode>) -> io::Result<()> {
         fs::create_dir(path)?;
         self.by_real_number.insert(fs::metadata(path)?.ino(), folder);

@@ -1,20 +1,24 @@
-//! The path at which programs see their working directory. It is the same wherever the project lies, so its length and depth change no run.
+//! The path at which programs see their working directory.
+//! It is the same wherever the project lies, so its length and depth change no run.
 //!
-//! The folders on that path stand for the real ones above the working directory. So `..` works also for programs that resolve it as text, and
-//! a search upwards finds what it would find natively. This module only converts paths; the real ones stay valid.
+//! The folders on that path stand for the real ones above the working directory. So `..` works also for
+//! programs that resolve it as text, and a search upwards finds what it would find natively. This module only
+//! converts paths; the real ones stay valid.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 /// The names on the fixed path, by their distance from the working directory. They hide real entries, so they
-/// are unusual. The path lies outside the disk, so a relative path that is computed from it climbs to the root.
+/// are unusual. The path lies outside the disk, so a relative path that is computed from it climbs to the
+/// root.
 const NAMES: [&str; 8] = ["_project", "_1", "_2", "_3", "_4", "_5", "_6", "simroot"];
 
 /// The working directory of a node's programs.
 #[derive(Clone, Debug)]
 pub(super) struct ProjectPath {
     real: PathBuf,
-    /// The distance of the top of the repository, or 0 if there is none. Folders above it belong to the machine, and keep their paths.
+    /// The distance of the top of the repository, or 0 if there is none.
+    /// Folders above it belong to the machine, and keep their paths.
     top: usize,
 }
 
@@ -34,13 +38,14 @@ impl ProjectPath {
         &self.real
     }
 
-    /// Returns whether programs see the fixed path. From a deeper project, as many `..` as that path has names
-    /// would not reach the root. If the working directory is the root, all of the machine would move.
+    /// Returns whether programs see the fixed path. From a deeper project, as many `..` as that path has
+    /// names would not reach the root. If the working directory is the root, all of the machine would move.
     pub(super) fn is_fixed(&self) -> bool {
         (1..=NAMES.len()).contains(&self.real.iter().skip(1).count())
     }
 
-    /// Returns the real folder this far above the working directory. As with `..`, the root is its own parent.
+    /// Returns the real folder this far above the working directory.
+    /// As with `..`, the root is its own parent.
     pub(super) fn real_ancestor(&self, distance: usize) -> &Path {
         self.real.ancestors().nth(distance).unwrap_or(Path::new("/"))
     }

@@ -1,5 +1,5 @@
-//! The real folder behind a disk, and three ways to remove it: at the end of its run; by a small process, if the simulator is killed; and by
-//! the next simulator, if that process is killed as well.
+//! The real folder behind a disk, and three ways to remove it: at the end of its run; by a small process, if
+//! the simulator is killed; and by the next simulator, if that process is killed as well.
 
 use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, File, Permissions};
@@ -25,7 +25,8 @@ const PREFIX: &str = "rumormill-disk-";
 /// Number of bytes that /dev/shm must have free to be chosen. A container often has only 64 MiB.
 const MIN_FREE_BYTES: u64 = 1 << 30;
 
-/// Real roots are padded to this length in bytes, because the path of a script that is executed shifts the addresses on its stack.
+/// Real roots are padded to this length in bytes, because the path of a script that is executed shifts the
+/// addresses on its stack.
 const ROOT_BYTES: usize = 56;
 
 static PLACE: LazyLock<Place> = LazyLock::new(Place::prepare);
@@ -35,7 +36,8 @@ struct Place {
     /// The beginning of each folder's path.
     prefix: PathBuf,
     folder_count: AtomicU64,
-    /// The process that removes these folders when its stdin is closed, which happens however this process ends.
+    /// The process that removes these folders when its stdin is closed, which happens however this process
+    /// ends.
     _cleaner: Option<Child>,
 }
 
@@ -109,7 +111,8 @@ impl RealFolder {
             let root = home.join(format!("{:_<width$}", format!("{:016x}", random_word())));
             let folder = RealFolder { home, root, _lock: lock };
             DirBuilder::new().mode(0o700).create(folder.home.join("links"))?;
-            // A process that drops its privileges must reach the root. Other users cannot, because they cannot learn its name.
+            // A process that drops its privileges must reach the root.
+            // Other users cannot, because they cannot learn its name.
             if geteuid().is_root() {
                 fs::set_permissions(&folder.home, Permissions::from_mode(0o711))?;
             }

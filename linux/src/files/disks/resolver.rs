@@ -1,9 +1,10 @@
 //! Decides where a node's path leads: to its disk, or to the machine. No other code makes that decision.
 //!
-//! The walk takes one name at a time, as Linux does (path_resolution(7)). Usually private are the mount point, and so the working directory;
-//! /var and /run; and the names in /tmp and /dev/shm that the machine does not have. A path that has touched any of these stays private:
-//! where a link or `..` leads back to the machine, the walk continues in the [lower layer](super::lower_layer). With
-//! [`PrivatePaths::AllExcept`], all names are in the lower layer but the listed ones and terminals. /proc and /sys have no private form.
+//! The walk takes one name at a time, as Linux does (path_resolution(7)). Usually private are the mount
+//! point, and so the working directory; /var and /run; and the names in /tmp and /dev/shm that the machine
+//! does not have. A path that has touched any of these stays private: where a link or `..` leads back to the
+//! machine, the walk continues in the [lower layer](super::lower_layer). With [`PrivatePaths::AllExcept`],
+//! all names are in the lower layer but the listed ones and terminals. /proc and /sys have no private form.
 
 use std::ffi::OsStr;
 use std::fs::{self, Metadata};
@@ -73,8 +74,9 @@ pub(crate) struct Resolved {
     pub(crate) is_on_disk: bool,
     /// Whether the kernel would get elsewhere with the program's path.
     pub(crate) is_redirected: bool,
-    /// Whether the program's path leads the kernel to the file of the machine that `real` is, or stands for. Reading that file needs
-    /// no redirection then, which saves a stop and keeps the name of an executed program.
+    /// Whether the program's path leads the kernel to the file of the machine that `real` is, or stands for.
+    /// Reading that file needs no redirection then, which saves a stop and keeps the name of an executed
+    /// program.
     pub(crate) reaches_original: bool,
     /// Whether the path, or the target of its last link, ends with a slash.
     pub(crate) has_slash: bool,
@@ -160,7 +162,8 @@ struct Walk<'a> {
     place: Resolved,
     /// Whether the walk has been on the disk.
     is_private: bool,
-    /// Whether the walk has entered the lower layer by a path of the machine, which the program may use again.
+    /// Whether the walk has entered the lower layer by a path of the machine, which the program may use
+    /// again.
     has_left_machine: bool,
     /// Whether the walk may have met anything but the machine's names in their places.
     has_diverged: bool,
@@ -191,7 +194,8 @@ impl Walk<'_> {
                 self.step(name, if names.peek().is_some() { Position::Inner } else { last })?;
                 continue;
             };
-            // The plain version enters each folder of the fixed path, which walks down from the root each time.
+            // The plain version enters each folder of the fixed path, which walks down from the root each
+            // time.
             while distance > 0
                 && names
                     .next_if(|next| find_distance(OsStr::from_bytes(next)) == Some(distance - 1))
@@ -205,7 +209,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// If a name leads to a folder of the [fixed path](super::project_path) from here, returns its distance from the working directory.
+    /// If a name leads to a folder of the [fixed path](super::project_path) from here, returns its distance
+    /// from the working directory.
     fn find_on_fixed_path(&self, name: &OsStr) -> Option<usize> {
         let distance = find_distance(name)?;
         let here = &self.place.real;
@@ -318,8 +323,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Follows a link that the node has found on its disk, and makes the machine's path of its target private, too. Programs resolve
-    /// links themselves, as realpath(3) does, and then use that path.
+    /// Follows a link that the node has found on its disk, and makes the machine's path of its target
+    /// private, too. Programs resolve links themselves, as realpath(3) does, and then use that path.
     fn follow_and_claim(&mut self, link: &Path, position: Position) -> Result<(), Errno> {
         let result = self.follow(link, position);
         if matches!(result, Ok(()) | Err(ENOENT)) {
@@ -376,7 +381,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// If the walk is in /tmp or /dev/shm, and this name is not the machine's, returns the folder of the disk that has it.
+    /// If the walk is in /tmp or /dev/shm, and this name is not the machine's, returns the folder of the disk
+    /// that has it.
     fn find_folder_for_new_name(&self, name: &OsStr) -> Option<PathBuf> {
         let private = match self.place.real.to_str()? {
             _ if self.disk.is_all_private() => return None,
@@ -424,7 +430,8 @@ impl Walk<'_> {
     fn jump(&mut self, link: PathBuf) -> Result<(), Errno> {
         let name = fs::read_link(&link).map_err(to_errno)?;
         self.has_diverged |= name.starts_with(self.disk.root());
-        // A working directory is a folder, and only files are lent. So most relative paths need no stat(2) here.
+        // A working directory is a folder, and only files are lent.
+        // So most relative paths need no stat(2) here.
         if link.ends_with("cwd") {
             self.move_to(name);
             self.place.descriptor = Some(link);
@@ -473,7 +480,8 @@ mod tests {
     use crate::files::disks::NameChange;
     use crate::{DiskOptions, Incarnation};
 
-    /// Returns a folder with `private/file` and `real/link`, which leads to that file, and a disk for which only `real` is real.
+    /// Returns a folder with `private/file` and `real/link`, which leads to that file, and a disk for which
+    /// only `real` is real.
     fn create_tree_and_disk() -> (tempfile::TempDir, PathBuf, Disk) {
         let folder = tempfile::tempdir().unwrap();
         let top = folder.path().canonicalize().unwrap();

@@ -1,6 +1,8 @@
-//! The files outside /proc that a node sees in place of the machine's: those of the resolver, of processors, and of control groups.
+//! The files outside /proc that a node sees in place of the machine's: those of the resolver, of processors,
+//! and of control groups.
 //!
-//! They are real files in a folder of their own, so the kernel serves reads and listings. Each is written when a path first leads to it.
+//! They are real files in a folder of their own, so the kernel serves reads and listings.
+//! Each is written when a path first leads to it.
 
 use std::fs::{self, File, FileTimes, Permissions};
 use std::io;
@@ -68,7 +70,8 @@ impl StandIns {
         StandIns { node, machine: Arc::clone(machine), folder: None }
     }
 
-    /// Returns whether a path has the last name of a stand-in anywhere. No other path enters one, except through a link.
+    /// Returns whether a path has the last name of a stand-in anywhere.
+    /// No other path enters one, except through a link.
     pub(crate) fn may_be_named_in(path: &str) -> bool {
         path.split('/').any(|name| {
             STAND_INS.iter().any(|(top, _)| top.strip_suffix(name).is_some_and(|rest| rest.ends_with('/')))

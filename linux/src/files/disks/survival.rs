@@ -1,6 +1,7 @@
 //! Draws which unsynced data of one file survives a power loss, and makes the real file hold the result.
 //!
-//! The kernel may have written any dirty page at any time. In a block that was durable, that is enough; a new block also needs a commit.
+//! The kernel may have written any dirty page at any time.
+//! In a block that was durable, that is enough; a new block also needs a commit.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -61,7 +62,8 @@ impl Content {
         freeing.map_or(u64::MAX, |(step, _)| *step)
     }
 
-    /// Makes the real file hold what is durable. Returns the number of bytes that are lost, without zeros that only fill up the file.
+    /// Makes the real file hold what is durable.
+    /// Returns the number of bytes that are lost, without zeros that only fill up the file.
     pub(super) fn restore(&mut self, file: &File) -> io::Result<u64> {
         let (durable, written_size) = (&self.durable, file.metadata()?.len());
         let mut numbers = BTreeSet::from_iter(durable.list_pages());
@@ -91,7 +93,8 @@ fn pick<'a, T>(items: &'a [T], stream: &mut Stream) -> &'a T {
     &items[stream.below(items.len() as u64) as usize]
 }
 
-/// Keeps whole pages, as ext4 does. The size grows only by versions from before `first_lost_step`, and only with their data.
+/// Keeps whole pages, as ext4 does.
+/// The size grows only by versions from before `first_lost_step`, and only with their data.
 fn keep_pages(image: &mut Image, versions: &Versions, first_lost_step: u64, stream: &mut Stream) {
     let committed = versions.values().flatten().filter(|version| version.step < first_lost_step);
     let ends = committed.map(|version| version.end).filter(|end| *end > image.size);

@@ -1,6 +1,7 @@
 //! The syncs of a disk. A sync protects what its files held when it began, from the moment it ends.
 //!
-//! As in ext4, a sync writes the dirty pages of its file. It commits the journal only if that has a change of the file's own inode.
+//! As in ext4, a sync writes the dirty pages of its file.
+//! It commits the journal only if that has a change of the file's own inode.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
@@ -47,7 +48,8 @@ pub(super) struct PendingSync {
     operations: Vec<Operation>,
 }
 
-/// The dirty pages of one file that a sync writes. They stay dirty until it ends, because a kill may come first.
+/// The dirty pages of one file that a sync writes.
+/// They stay dirty until it ends, because a kill may come first.
 #[derive(Debug)]
 struct Write {
     file: Inode,
@@ -106,7 +108,8 @@ impl Disk {
         Ok(step)
     }
 
-    /// Ends the oldest sync. If it fails, its pages count as clean although they have not been written, as in Linux.
+    /// Ends the oldest sync.
+    /// If it fails, its pages count as clean although they have not been written, as in Linux.
     pub(super) fn end_sync(&mut self, outcome: SyncOutcome) {
         let Some(sync) = self.syncs.pending.pop_front() else { return };
         let has_failed = outcome == SyncOutcome::Failed && !sync.is_empty_retry;
@@ -134,7 +137,8 @@ impl Disk {
         });
     }
 
-    /// Forgets the syncs of a node that goes down. A kill comes before they write anything, and a power loss while they do.
+    /// Forgets the syncs of a node that goes down.
+    /// A kill comes before they write anything, and a power loss while they do.
     pub(super) fn abandon_syncs(&mut self, loss: DataLoss) {
         let syncs = std::mem::take(&mut self.syncs);
         if loss == DataLoss::Nothing {

@@ -1,6 +1,8 @@
-//! When the data of files is written, by the rules of ext4: at a sync, before a file replaces another, and when a truncated file is closed.
+//! When the data of files is written, by the rules of ext4: at a sync, before a file replaces another, and
+//! when a truncated file is closed.
 //!
-//! The allocation of blocks is delayed until then, so a commit alone protects no data. `journal` knows nothing of pages.
+//! The allocation of blocks is delayed until then, so a commit alone protects no data.
+//! `journal` knows nothing of pages.
 
 use std::io;
 use std::ops::Range;
@@ -14,10 +16,12 @@ use super::content::{Content, Update, WHOLE_FILE};
 use super::disk::{Disk, Inode};
 use super::image::{PAGE, ZEROS, share, to_pages, visit_pages};
 
-/// Nanoseconds after which a write that nothing waits for has ended. An earlier commit has its size, but zeros in place of its data.
+/// Nanoseconds after which a write that nothing waits for has ended.
+/// An earlier commit has its size, but zeros in place of its data.
 const WRITE_NANOS: u64 = 10_000_000;
 
-/// Nanoseconds within which the time of a file does not advance, so that a write leaves the inode unchanged: one tick of a kernel at 250 Hz.
+/// Nanoseconds within which the time of a file does not advance, so that a write leaves the inode unchanged:
+/// one tick of a kernel at 250 Hz.
 const TICK_NANOS: u64 = 4_000_000;
 
 /// Number of bytes in a group of pages that the kernel may cache and write as one (a large folio).
@@ -53,7 +57,8 @@ impl Disk {
         Ok(true)
     }
 
-    /// Keeps the dirty pages that are about to change, if anything has happened since their last change. The kernel may have written them.
+    /// Keeps the dirty pages that are about to change, if anything has happened since their last change.
+    /// The kernel may have written them.
     fn keep_versions(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
         let step = self.journal.last_event();
         if self.files.get(&file).is_some_and(|content| content.is_dirty_since(bytes, step)) {
@@ -106,7 +111,8 @@ impl Disk {
         true
     }
 
-    /// Records a size from fallocate(2) that the file has reached already. The size in the journal may be lower.
+    /// Records a size from fallocate(2) that the file has reached already.
+    /// The size in the journal may be lower.
     pub(crate) fn confirm_size(&mut self, file: Inode, size: u64) {
         self.extend(file, &[], size);
     }
@@ -125,8 +131,8 @@ impl Disk {
         Ok(is_punched.is_some())
     }
 
-    /// Moves the end of a file from one offset to another, which removes a range or inserts a hole. Both offsets are multiples of a page.
-    /// Returns false if the disk does not know the file.
+    /// Moves the end of a file from one offset to another, which removes a range or inserts a hole.
+    /// Both offsets are multiples of a page. Returns false if the disk does not know the file.
     pub(crate) fn move_tail(&mut self, file: Inode, from: u64, to: u64) -> io::Result<bool> {
         let tail = from.min(to)..u64::MAX;
         self.write_and_wait(file, &(from..u64::MAX))?;
@@ -156,14 +162,16 @@ impl Disk {
         Ok(true)
     }
 
-    /// Returns the update that a write of the dirty pages with these bytes makes, or `None` if there are none.
+    /// Returns the update that a write of the dirty pages with these bytes makes, or `None` if there are
+    /// none.
     pub(super) fn prepare_write(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<Option<Update>> {
         if !self.files.get(&file).is_some_and(Content::may_have_changed) {
             return Ok(None);
         }
         let step = self.journal.next_step();
         let write = self.change_opened(file, |content, opened| {
-            // `keep_versions` is not called before a write to a map, so the pages that the kernel may write along are kept now.
+            // `keep_versions` is not called before a write to a map, so the pages that the kernel may write
+            // along are kept now.
             if content.has_unseen_writes && *bytes != WHOLE_FILE {
                 let group = bytes.start / GROUP_BYTES * GROUP_BYTES
                     ..bytes.end.checked_next_multiple_of(GROUP_BYTES).unwrap_or(u64::MAX);
@@ -176,7 +184,8 @@ impl Disk {
         Ok(write.filter(|write| !write.pages.is_empty()))
     }
 
-    /// Begins to write the dirty pages with these bytes. Their blocks and the size join the journal at once, and their data when it is written.
+    /// Begins to write the dirty pages with these bytes.
+    /// Their blocks and the size join the journal at once, and their data when it is written.
     pub(crate) fn start_write(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
         let Some(write) = self.prepare_write(file, bytes)? else { return Ok(()) };
         let (step, min_size) = (self.journal.next_step(), write.min_size);
@@ -189,7 +198,8 @@ impl Disk {
         Ok(())
     }
 
-    /// Writes the pages with these bytes. They are durable with the next commit, or the next sync of this file.
+    /// Writes the pages with these bytes.
+    /// They are durable with the next commit, or the next sync of this file.
     pub(crate) fn write_and_wait(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
         self.start_write(file, bytes)?;
         self.end_writes(file, bytes);
@@ -232,7 +242,8 @@ impl Disk {
         Ok(())
     }
 
-    /// Adds a file that was opened with O_TMPFILE, by the link of its descriptor in /proc. It exists until it is closed.
+    /// Adds a file that was opened with O_TMPFILE, by the link of its descriptor in /proc.
+    /// It exists until it is closed.
     pub(crate) fn adopt_nameless(&mut self, file: Inode, link: &Path) {
         // This fails if the file was opened with O_EXCL, and so can never get a name.
         if linkat(CWD, link, CWD, self.real.hidden_link(file), AtFlags::SYMLINK_FOLLOW).is_ok() {

@@ -1,8 +1,9 @@
-//! The virtual times of the files that change during a run, and the inode numbers of new files. Other files keep their real ones, which
-//! caches of compiled code compare.
+//! The virtual times of the files that change during a run, and the inode numbers of new files.
+//! Other files keep their real ones, which caches of compiled code compare.
 //!
-//! Writes do not stop a program, and the kernel's timestamps are too coarse to tell steps apart. So inotify(7) reports which files have
-//! changed. Its queue is read before the time advances, which gives each change the time of the step that made it.
+//! Writes do not stop a program, and the kernel's timestamps are too coarse to tell steps apart. So
+//! inotify(7) reports which files have changed. Its queue is read before the time advances, which gives each
+//! change the time of the step that made it.
 
 use std::fs::Metadata;
 use std::mem::MaybeUninit;
@@ -18,7 +19,8 @@ use rustix::fs::inotify::{self, CreateFlags, ReadFlags, WatchFlags};
 /// The inode number of the first file that a run creates. File systems rarely count this far.
 const FIRST_INODE: u64 = 1 << 44;
 
-/// The types of /proc, /sys and the two versions of cgroups (statfs(2)). The times of their files only say when they were looked up.
+/// The types of /proc, /sys and the two versions of cgroups (statfs(2)).
+/// The times of their files only say when they were looked up.
 const KERNEL_FILE_SYSTEMS: [rustix::fs::FsWord; 4] = [0x9fa0, 0x6265_6572, 0x27_e0eb, 0x6367_7270];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -33,7 +35,8 @@ impl FileId {
     }
 }
 
-/// What a program sees in place of a file's real attributes. Times are nanoseconds since 1970; `None` leaves the real value.
+/// What a program sees in place of a file's real attributes.
+/// Times are nanoseconds since 1970; `None` leaves the real value.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct FileRecord {
     pub(crate) accessed: Option<u64>,
@@ -212,7 +215,8 @@ impl Files {
         self.written.entry(file).or_insert((node, path));
     }
 
-    /// Returns the lowest node that has written a file which still exists, and the path with which it opened that file.
+    /// Returns the lowest node that has written a file which still exists, and the path with which it opened
+    /// that file.
     pub(super) fn find_written(&mut self) -> Option<(NodeId, PathBuf)> {
         self.read_changes();
         let is_modified =

@@ -1,5 +1,6 @@
-//! Shared memory, semaphores and message queues that nodes have created. The kernel keeps them after a process is killed, so a run
-//! removes them at its end. It never touches an object that a node has only opened.
+//! Shared memory, semaphores and message queues that nodes have created. The kernel keeps them after a
+//! process is killed, so a run removes them at its end. It never touches an object that a node has only
+//! opened.
 
 use std::process::{Command, Stdio};
 

@@ -1,10 +1,12 @@
-//! Replaces the functions that the kernel maps into each process to read the time and the number of its processor (vdso(7)).
+//! Replaces the functions that the kernel maps into each process to read the time and the number of its
+//! processor (vdso(7)).
 //!
-//! The functions may be as short as a jump, and their sizes differ between kernels. So the new code goes to the end of the vDSO's last
-//! page, which is not part of the loaded library, and each function gets only a jump to it.
+//! The functions may be as short as a jump, and their sizes differ between kernels. So the new code goes to
+//! the end of the vDSO's last page, which is not part of the loaded library, and each function gets only a
+//! jump to it.
 //!
-//! The code begins with a table of three words: the CPU time, the monotonic time and the wall time in nanoseconds, before any read. A wall
-//! time of 0 makes each read of it a system call.
+//! The code begins with a table of three words: the CPU time, the monotonic time and the wall time in
+//! nanoseconds, before any read. A wall time of 0 makes each read of it a system call.
 
 use std::io;
 
@@ -115,7 +117,8 @@ fn assemble(read_counter_address: u64) -> (Vec<u8>, [(&'static str, u64); 5]) {
 
     // `int getcpu(unsigned *processor, unsigned *node)`
     let getcpu = code.position();
-    // xor eax, eax; test rdi, rdi; je node; mov [rdi], eax; node: test rsi, rsi; je end; mov [rsi], eax; end: ret
+    // xor eax, eax; test rdi, rdi; je node; mov [rdi], eax; node: test rsi, rsi; je end; mov [rsi], eax; end:
+    // ret
     code.emit(&[&[
         0x31, 0xc0, 0x48, 0x85, 0xff, 0x74, 2, 0x89, 0x07, 0x48, 0x85, 0xf6, 0x74, 2, 0x89, 0x06, 0xc3,
     ]]);
@@ -130,7 +133,8 @@ fn assemble(read_counter_address: u64) -> (Vec<u8>, [(&'static str, u64); 5]) {
     (code.0, entries)
 }
 
-/// Emits `int clock_gettime(clockid_t clock, struct timespec *at)`, and returns its entry. Its exits come first.
+/// Emits `int clock_gettime(clockid_t clock, struct timespec *at)`, and returns its entry.
+/// Its exits come first.
 fn emit_clock_gettime(code: &mut Code, read_counter_address: u64) -> u64 {
     let [cpu_time, monotonic_time, wall_time] = [0, 8, 16];
 
@@ -180,7 +184,8 @@ mod tests {
     const TEXT: usize = 1_024;
     const PAGE_BYTES: usize = 4_096;
 
-    /// Returns a page with a library of `loaded_size` bytes, whose functions have these names and sizes and follow each other.
+    /// Returns a page with a library of `loaded_size` bytes, whose functions have these names and sizes and
+    /// follow each other.
     fn library(functions: &[(&str, usize)], loaded_size: usize) -> ElfImage {
         let (dynamic, symbols) = (176, 224);
         let strings = symbols + 24 * functions.len();

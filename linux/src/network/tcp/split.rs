@@ -4,7 +4,8 @@
 
 use rumormill_node::base::rng::{Key, Stream};
 
-/// Maximum time for which a part is held back, in nanoseconds. It is far below any timeout, so a split is no outage.
+/// Maximum time for which a part is held back, in nanoseconds.
+/// It is far below any timeout, so a split is no outage.
 const MAX_DELAY_NANOS: u64 = 8_000_000;
 const MAX_DELAY_HALVINGS: u64 = 7;
 

@@ -1,20 +1,22 @@
 //! When a TCP connection retransmits, probes its peer, or gives up, as in tcp(7).
 //!
-//! Limits apply to the sum of the timeouts that have expired, not to the clock. So a node that resumes after a pause first reads the
-//! acknowledgements that have waited for it.
+//! Limits apply to the sum of the timeouts that have expired, not to the clock.
+//! So a node that resumes after a pause first reads the acknowledgements that have waited for it.
 
 use crate::ptrace::memory::NANOS_PER_SECOND;
 
 /// The first retransmission timeout. It doubles after each retransmission.
 const INITIAL_RETRANSMIT_NANOS: u64 = NANOS_PER_SECOND * 2 / 5;
-/// The cap on the retransmission timeout. It is low, so that connections recover while a cluster settles after its faults.
+/// The cap on the retransmission timeout.
+/// It is low, so that connections recover while a cluster settles after its faults.
 const MAX_RETRANSMIT_NANOS: u64 = 8 * INITIAL_RETRANSMIT_NANOS;
 
 /// Time without a reply after which a listener gives up a handshake (`tcp_synack_retries`).
 const ACCEPT_TIMEOUT_NANOS: u64 = 63 * NANOS_PER_SECOND;
 /// Time without a reply after which an established connection fails (`tcp_retries2`).
 const DATA_TIMEOUT_NANOS: u64 = 925 * NANOS_PER_SECOND;
-/// Time without a reply after which a connection is given up that the program has closed (`tcp_orphan_retries`).
+/// Time without a reply after which a connection is given up that the program has closed
+/// (`tcp_orphan_retries`).
 const ORPHAN_TIMEOUT_NANOS: u64 = 102 * NANOS_PER_SECOND;
 /// Time after which a closed connection is given up whose peer replies, but does not read.
 const ORPHAN_STALL_NANOS: u64 = 340 * NANOS_PER_SECOND;

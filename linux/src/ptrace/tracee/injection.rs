@@ -1,4 +1,5 @@
-//! Makes a stopped thread execute system calls for the tracer, and leaves its registers and its pending signals as they were.
+//! Makes a stopped thread execute system calls for the tracer, and leaves its registers and its pending
+//! signals as they were.
 
 use std::io;
 
@@ -28,7 +29,8 @@ impl Injection {
         Injection { tracee, instruction, restored, taken_signals: Vec::new() }
     }
 
-    /// Begins with a thread that is not stopped at the entry of a call. A signal before which it is stopped is discarded.
+    /// Begins with a thread that is not stopped at the entry of a call.
+    /// A signal before which it is stopped is discarded.
     pub(crate) fn begin(tracee: Tracee, instruction: u64) -> io::Result<Injection> {
         Ok(Injection::new(tracee, instruction, ptrace::getregs(tracee.pid())?))
     }
@@ -42,7 +44,8 @@ impl Injection {
         self.run_until_return(registers)
     }
 
-    /// Like [`call`](Injection::call), for a thread at the entry of another call. Replacing that call takes one stop instead of four.
+    /// Like [`call`](Injection::call), for a thread at the entry of another call.
+    /// Replacing that call takes one stop instead of four.
     pub(super) fn call_instead(&mut self, call: &Syscall) -> io::Result<i64> {
         let (rax, orig_rax) = ((-i64::from(libc::ENOSYS)).cast_unsigned(), call.number.cast_unsigned());
         let mut registers = user_regs_struct { rax, orig_rax, ..self.restored };
@@ -136,7 +139,8 @@ impl Injection {
         }
     }
 
-    /// Restores the registers and the pending signals. The kernel then restarts a call that the registers mark as interrupted.
+    /// Restores the registers and the pending signals.
+    /// The kernel then restarts a call that the registers mark as interrupted.
     pub(crate) fn finish(mut self) -> io::Result<()> {
         if !self.taken_signals.is_empty() {
             let memory = Memory::open(self.tracee.0)?;

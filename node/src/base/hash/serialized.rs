@@ -1,8 +1,10 @@
 //! Hashes a value through its `Serialize` implementation.
 //!
-//! Digests use this instead of `Hash`, because serde's data model is stable, while `derive(Hash)` may change between Rust versions.
+//! Digests use this instead of `Hash`, because serde's data model is stable, while `derive(Hash)` may change
+//! between Rust versions.
 //!
-//! The hash covers numbers, strings, variant indices and collection lengths, in order. Field and variant names are not hashed.
+//! The hash covers numbers, strings, variant indices and collection lengths, in order.
+//! Field and variant names are not hashed.
 
 use std::fmt::Display;
 use std::hash::Hasher;
@@ -11,14 +13,16 @@ use serde::ser::{self, Serialize, Serializer};
 
 use super::{HashState, WordHasher, Words};
 
-/// Hashes a value through `Serialize`. The result is the same on every machine and with every version of Rust.
+/// Hashes a value through `Serialize`.
+/// The result is the same on every machine and with every version of Rust.
 pub fn stable_hash<T: Serialize + ?Sized>(value: &T) -> u64 {
     let mut hasher = WordHasher::default();
     absorb(value, &mut hasher);
     hasher.finish()
 }
 
-/// Serializes `value` into `hasher`. If serialization fails, an error marker is hashed after the partial output.
+/// Serializes `value` into `hasher`.
+/// If serialization fails, an error marker is hashed after the partial output.
 #[inline(always)]
 pub fn absorb<T: Serialize + ?Sized, C: HashState>(value: &T, hasher: &mut Words<C>) {
     if value.serialize(HashSerializer(hasher)).is_err() {
@@ -34,7 +38,8 @@ const SKIPPED: u64 = 0x1EF7_0007;
 
 struct HashSerializer<'a, C>(&'a mut Words<C>);
 
-/// Hashes the elements of a sequence or map, then their count. The count comes last because serde may not know it in advance.
+/// Hashes the elements of a sequence or map, then their count.
+/// The count comes last because serde may not know it in advance.
 struct SeqHasher<'a, C> {
     hasher: &'a mut Words<C>,
     count: u64,
@@ -217,7 +222,8 @@ impl<C: HashState> ser::SerializeMap for SeqHasher<'_, C> {
     }
 }
 
-/// Implements serde's traits for structs, tuples and variants. The type fixes the field count, so no length is hashed.
+/// Implements serde's traits for structs, tuples and variants.
+/// The type fixes the field count, so no length is hashed.
 macro_rules! impl_fixed_size {
     ($($compound_trait:ident $serialize:ident ($($name:ty)?) { $($skip:item)? })*) => {
         $(impl<C: HashState> ser::$compound_trait for HashSerializer<'_, C> {

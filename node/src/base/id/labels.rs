@@ -1,7 +1,8 @@
 //! The names that a system file gives to its nodes, such as "db" and "app1".
 //!
-//! They belong to one scenario or run, which owns a [`NodeLabels`]. `Display` takes no argument, so a thread finds them by a weak reference,
-//! and only while their owner lives. Files, traces and digests have ids, as `Debug` and `Serialize` write them.
+//! They belong to one scenario or run, which owns a [`NodeLabels`]. `Display` takes no argument, so a thread
+//! finds them by a weak reference, and only while their owner lives. Files, traces and digests have ids, as
+//! `Debug` and `Serialize` write them.
 
 use std::cell::RefCell;
 use std::sync::{Arc, Weak};
@@ -19,7 +20,8 @@ thread_local! {
 pub struct NodeLabels(Arc<Vec<String>>);
 
 impl NodeLabels {
-    /// Shows these names on the calling thread, until the result is dropped. Without names, nodes have their ids.
+    /// Shows these names on the calling thread, until the result is dropped.
+    /// Without names, nodes have their ids.
     pub fn show(names: Vec<String>) -> NodeLabels {
         let names = Arc::new(names);
         SHOWN.with_borrow_mut(|shown| {
@@ -29,7 +31,8 @@ impl NodeLabels {
         NodeLabels(names)
     }
 
-    /// Returns the node with this label, the first one of a role with this name, or that of an id such as "n3".
+    /// Returns the node with this label, the first one of a role with this name, or that of an id such as
+    /// "n3".
     pub fn find(&self, name: &str) -> Option<NodeId> {
         let find =
             |name: &str| (0..).zip(&*self.0).find(|(_, label)| *label == name).map(|(id, _)| NodeId(id));

@@ -20,8 +20,8 @@ fn golden_vectors_pin_the_key_scheme() {
     expect!["[4, 6, 5, 2, 0, 3, 7, 1]"].assert_eq(&format!("{order:?}"));
 }
 
-/// Neighbouring keys must not give related first random numbers. Most keys have neighbours, since they are built from small ids and round
-/// instants.
+/// Neighbouring keys must not give related first random numbers.
+/// Most keys have neighbours, since they are built from small ids and round instants.
 #[test]
 fn first_draws_of_neighbouring_keys_are_independent() {
     const CELLS: usize = 256;

@@ -1,6 +1,8 @@
-//! File names and arguments as text. On Unix they may contain bytes that are not UTF-8, such as names from a Latin-1 system.
+//! File names and arguments as text.
+//! On Unix they may contain bytes that are not UTF-8, such as names from a Latin-1 system.
 //!
-//! Each invalid byte is mapped to a private-use character, so that the name fits in a `String`. [`to_os`] restores the bytes.
+//! Each invalid byte is mapped to a private-use character, so that the name fits in a `String`.
+//! [`to_os`] restores the bytes.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;

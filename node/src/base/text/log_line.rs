@@ -13,8 +13,9 @@ pub const CUT_MARK: &str = " [rest of the line left out]";
 const ESCAPE: char = '\u{1b}';
 const BELL: char = '\u{7}';
 
-/// Returns a line without the escape sequences of terminals, such as colours, and without trailing spaces. Tabs become spaces, other control
-/// characters are escaped, and a long line is cut. A line that was cleaned before stays the same.
+/// Returns a line without the escape sequences of terminals, such as colours, and without trailing spaces.
+/// Tabs become spaces, other control characters are escaped, and a long line is cut. A line that was cleaned
+/// before stays the same.
 pub fn clean(line: &str) -> String {
     let mut text = printable(strip_escape_sequences(line).replace('\t', "    ").trim_end());
     if text.len() > MAX_LINE_BYTES {
@@ -49,7 +50,8 @@ pub fn strip_escape_sequences(mut line: &str) -> String {
     text + line
 }
 
-/// Returns the text that follows a sequence of ECMA-48. `text` begins after the escape character. `None` if no complete sequence is there.
+/// Returns the text that follows a sequence of ECMA-48. `text` begins after the escape character.
+/// `None` if no complete sequence is there.
 fn skip_escape_sequence(text: &str) -> Option<&str> {
     if let Some(parameters) = text.strip_prefix('[') {
         // A control sequence, such as a colour.

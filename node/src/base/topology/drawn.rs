@@ -9,7 +9,8 @@ use crate::base::rng::{Key, Stream};
 /// The neighbours of each node, in ascending order.
 type Links = Vec<BTreeSet<u32>>;
 
-/// Draws the links of a random topology with `count` nodes. Returns the neighbours of each node, in ascending order.
+/// Draws the links of a random topology with `count` nodes.
+/// Returns the neighbours of each node, in ascending order.
 pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
     let mut links: Links = vec![BTreeSet::new(); count as usize];
     let key = Key::new(u64::from(count), "topology");
@@ -20,7 +21,8 @@ pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> V
             let mut in_degree = vec![0; count as usize];
             for node in 0..count {
                 let mut out_degree = 0;
-                // Rejection sampling with a bounded number of attempts. Free targets rarely run out, because `inbound >= outbound`.
+                // Rejection sampling with a bounded number of attempts.
+                // Free targets rarely run out, because `inbound >= outbound`.
                 for _ in 0..count.saturating_mul(4) {
                     let peer = stream.below(count.into()) as u32;
                     let has_room = out_degree < outbound && in_degree[peer as usize] < inbound;
@@ -67,10 +69,12 @@ fn unlink(links: &mut Links, a: u32, b: u32) {
     links[b as usize].remove(&a);
 }
 
-/// Builds a random regular graph. Requires that `degree` is less than the node count, and that their product is even.
+/// Builds a random regular graph.
+/// Requires that `degree` is less than the node count, and that their product is even.
 ///
-/// Starts with a ring lattice over the shuffled nodes, then randomizes it with double-edge swaps, which preserve degrees. The edges of the
-/// ring itself are never swapped, so the graph is connected if `degree >= 2`.
+/// Starts with a ring lattice over the shuffled nodes, then randomizes it with double-edge swaps, which
+/// preserve degrees. The edges of the ring itself are never swapped, so the graph is connected if
+/// `degree >= 2`.
 fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
     /// Number of attempted edge swaps per link.
     const SWAPS_PER_LINK: usize = 4;
@@ -144,8 +148,8 @@ mod tests {
         }
     }
 
-    /// In a random graph with degree d, the expected number of triangles is (d - 1)^3 / 6, whatever its size. If each node were linked to the
-    /// nearest nodes on a ring, there would be 6,000 here.
+    /// In a random graph with degree d, the expected number of triangles is (d - 1)^3 / 6, whatever its size.
+    /// If each node were linked to the nearest nodes on a ring, there would be 6,000 here.
     #[test]
     fn neighbours_of_a_node_are_rarely_neighbours_of_each_other() {
         let links = draw_links(Topology::RandomRegular(8), 1_000, None);

@@ -1,11 +1,13 @@
 //! The canonical spelling of a JSON value, so that different spellings of one value are equal.
 //!
-//! Two spellings denote the same value if every JSON library reads them alike: `"é"` and `"\u00e9"`, `1e2` and `100.0`, `-0` and `0`, or objects
-//! with their keys in a different order. Integers keep all their digits. `1` and `1.0` differ, because one is an integer and the other a float.
+//! Two spellings denote the same value if every JSON library reads them alike: `"é"` and `"\u00e9"`, `1e2`
+//! and `100.0`, `-0` and `0`, or objects with their keys in a different order. Integers keep all their
+//! digits. `1` and `1.0` differ, because one is an integer and the other a float.
 
 use std::fmt::Write as _;
 
-/// Returns the canonical spelling of valid JSON text, such as `100.0` for `1e2`. Returns `None` if the text is already canonical.
+/// Returns the canonical spelling of valid JSON text, such as `100.0` for `1e2`.
+/// Returns `None` if the text is already canonical.
 pub(super) fn canonical(json: &str) -> Option<String> {
     let is_plain_string = json.starts_with('"') && !json.contains('\\');
     if is_plain_string || matches!(json, "null" | "true" | "false") {
@@ -126,7 +128,8 @@ fn normalize_escapes(string: &str) -> String {
             }
             continue;
         }
-        // `unread` now starts with the four hex digits of a `\u` escape, or with the ten bytes of a surrogate pair such as `d83d\ude00`.
+        // `unread` now starts with the four hex digits of a `\u` escape, or with the ten bytes of a surrogate
+        // pair such as `d83d\ude00`.
         let parse_hex = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
         let low_surrogate = || parse_hex(unread.get(4..)?.strip_prefix("\\u")?);
         let code_unit = parse_hex(unread).unwrap_or_default();
@@ -178,7 +181,8 @@ fn canonical_number(token: &str) -> String {
     }
 }
 
-/// Normalises a number that overflows `f64` to `<digits>e<exponent>` with the fewest digits: `1.50e400` becomes `15e399`.
+/// Normalises a number that overflows `f64` to `<digits>e<exponent>` with the fewest digits: `1.50e400`
+/// becomes `15e399`.
 fn canonical_huge_float(token: &str) -> String {
     let (digits, exponent) = token.split_once(['e', 'E']).unwrap_or((token, "0"));
     let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));

@@ -1,12 +1,14 @@
 //! An index of a set's values by fingerprint, for comparing two sets (anti-entropy).
 //!
-//! A comparison needs the sum of the fingerprints in each bucket, then the values in the few buckets that differ. The index finds both without
-//! comparing all values. Callers choose the number of buckets, `modulus`; a value is in bucket `fingerprint % modulus`.
+//! A comparison needs the sum of the fingerprints in each bucket, then the values in the few buckets that
+//! differ. The index finds both without comparing all values. Callers choose the number of buckets,
+//! `modulus`; a value is in bucket `fingerprint % modulus`.
 
 use super::Value;
 use super::set::{FINGERPRINTS, fingerprint};
 
-/// A hash table with separate chaining, from fingerprints to positions in the set. The low bits of a fingerprint select the chain.
+/// A hash table with separate chaining, from fingerprints to positions in the set.
+/// The low bits of a fingerprint select the chain.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Index {
     /// Fingerprint of each value, by the value's position in the set.
@@ -15,7 +17,8 @@ pub(super) struct Index {
     heads: Vec<u32>,
     /// For each position, the previous position in its chain.
     prev: Vec<u32>,
-    /// For each group of chains, the sum of its fingerprints. It may wrap: it is used modulo [`FINGERPRINTS`], which divides 2^64.
+    /// For each group of chains, the sum of its fingerprints.
+    /// It may wrap: it is used modulo [`FINGERPRINTS`], which divides 2^64.
     sums: Vec<u64>,
     /// Buffer for the result of [`bucket_sums`](Index::bucket_sums).
     bucket_sums: Vec<u64>,
@@ -26,11 +29,13 @@ pub(super) struct Index {
 /// Marks the end of a chain.
 const END: u32 = u32::MAX;
 
-/// Maximum number of chains. Below this limit there are more chains than values, so most chains have at most one value.
+/// Maximum number of chains.
+/// Below this limit there are more chains than values, so most chains have at most one value.
 const MAX_CHAINS: usize = 8_192;
 
-/// Number of chains that share one entry of `sums`. Peers use one bucket per eight values and at most 1,024 buckets. So there are at
-/// least as many groups as buckets, and a bucket's sum can be added up from whole groups.
+/// Number of chains that share one entry of `sums`. Peers use one bucket per eight values and at most 1,024
+/// buckets. So there are at least as many groups as buckets, and a bucket's sum can be added up from whole
+/// groups.
 const CHAINS_PER_GROUP: usize = 8;
 
 impl Index {
@@ -38,7 +43,8 @@ impl Index {
         self.hashes.len()
     }
 
-    /// Indexes the values that were added since the last call, and rebuilds with more chains if the chains have become long.
+    /// Indexes the values that were added since the last call, and rebuilds with more chains if the chains
+    /// have become long.
     pub(super) fn catch_up<'a>(&mut self, new_values: impl Iterator<Item = &'a [Value]>) {
         new_values.for_each(|values| self.hashes.extend(values.iter().map(fingerprint)));
         if self.hashes.len() >= self.heads.len() && self.heads.len() < MAX_CHAINS {
@@ -60,7 +66,8 @@ impl Index {
         self.hashes[pos as usize]
     }
 
-    /// Returns whether each of `modulus` buckets consists of whole chains, so that a bucket can be read without scanning all values.
+    /// Returns whether each of `modulus` buckets consists of whole chains, so that a bucket can be read
+    /// without scanning all values.
     fn has_aligned_buckets(&self, modulus: u64) -> bool {
         modulus.is_power_of_two() && modulus <= self.heads.len() as u64
     }
@@ -94,7 +101,8 @@ impl Index {
         self.matches.map(|pos| pos)
     }
 
-    /// Returns the values that have these fingerprints, in the order of their positions and without duplicates.
+    /// Returns the values that have these fingerprints, in the order of their positions and without
+    /// duplicates.
     pub(super) fn find_by_fingerprints<T>(&mut self, hashes: &[u64], value_at: impl Fn(u32) -> T) -> Vec<T> {
         if hashes.is_empty() {
             return Vec::new();
@@ -112,8 +120,8 @@ impl Index {
         self.matches.map(value_at)
     }
 
-    /// Compares the given buckets with a peer's fingerprints, `remote`. Returns the values that the peer lacks, in the order of their
-    /// positions, and the fingerprints that only the peer has.
+    /// Compares the given buckets with a peer's fingerprints, `remote`. Returns the values that the peer
+    /// lacks, in the order of their positions, and the fingerprints that only the peer has.
     ///
     /// If two values have the same fingerprint, one of them may be returned although the peer has it.
     pub(super) fn diff_buckets<T>(
@@ -134,10 +142,11 @@ impl Index {
         (self.matches.map(value_at), missing)
     }
 
-    /// Stores the positions of all values in the given buckets in `matches`. Either scans all fingerprints or walks the buckets' chains,
-    /// whichever is cheaper.
+    /// Stores the positions of all values in the given buckets in `matches`.
+    /// Either scans all fingerprints or walks the buckets' chains, whichever is cheaper.
     fn find_buckets(&mut self, modulus: u64, buckets: &[u64]) {
-        /// Cost of visiting a chain, relative to scanning one fingerprint. It is high because of branch mispredictions.
+        /// Cost of visiting a chain, relative to scanning one fingerprint.
+        /// It is high because of branch mispredictions.
         const COST_PER_CHAIN: usize = 16;
         const COST_PER_CHAIN_ENTRY: usize = 4;
         /// Maximum `modulus` for a scan, which needs a table with a flag for each bucket.
@@ -260,7 +269,8 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() })]
 
-        /// The index gives the same answers as a scan of all values, for any growth of the set and any request of a peer.
+        /// The index gives the same answers as a scan of all values, for any growth of the set and any
+        /// request of a peer.
         #[test]
         fn the_index_agrees_with_a_full_scan(
             steps in prop::collection::vec(0_i64..300, 1..6),

@@ -1,7 +1,8 @@
-//! Lists of values that are cheap to copy, because the copies share all blocks of 64 values except the last, incomplete block.
+//! Lists of values that are cheap to copy, because the copies share all blocks of 64 values except the last,
+//! incomplete block.
 //!
-//! The answer to a read is a copy of the node's list of values. The history of a run holds thousands of such copies, each as long as the
-//! node's set was at that time.
+//! The answer to a read is a copy of the node's list of values.
+//! The history of a run holds thousands of such copies, each as long as the node's set was at that time.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -20,7 +21,8 @@ const BLOCK_LEN: usize = 64;
 #[derive(Clone, Default)]
 pub struct ValueList(Arc<Blocks>);
 
-/// An append-only list of values, stored in blocks of [`BLOCK_LEN`]. A copy shares all full blocks with the original.
+/// An append-only list of values, stored in blocks of [`BLOCK_LEN`].
+/// A copy shares all full blocks with the original.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Blocks {
     len: usize,
@@ -33,7 +35,8 @@ pub(super) struct Blocks {
 #[derive(Clone, Debug, Default)]
 struct FullBlocks {
     blocks: Vec<Arc<[Value]>>,
-    /// The hasher's state after all `blocks`, computed on first use. Without this cache, the digest would rehash them for every read.
+    /// The hasher's state after all `blocks`, computed on first use.
+    /// Without this cache, the digest would rehash them for every read.
     hash_state: OnceLock<WordHasher>,
     /// `(n, hash state after the first n blocks)`, from which hashing resumes when blocks have been added.
     checkpoint: (usize, WordHasher),
@@ -47,7 +50,8 @@ impl FullBlocks {
         self.blocks.push(block);
     }
 
-    /// Returns the hasher's state after all blocks. Resumes from `checkpoint`, so that earlier blocks are not hashed again.
+    /// Returns the hasher's state after all blocks.
+    /// Resumes from `checkpoint`, so that earlier blocks are not hashed again.
     fn hash_state(&self) -> &WordHasher {
         self.hash_state.get_or_init(|| {
             let (hashed_blocks, mut hasher) = self.checkpoint.clone();
@@ -59,7 +63,8 @@ impl FullBlocks {
     }
 }
 
-/// An iterator over values in blocks. It can also wrap a plain slice, which nested iterator adapters could not do in one type.
+/// An iterator over values in blocks.
+/// It can also wrap a plain slice, which nested iterator adapters could not do in one type.
 pub(super) struct BlockIter<'a> {
     current: slice::Iter<'a, Value>,
     full: slice::Iter<'a, Arc<[Value]>>,
@@ -186,8 +191,8 @@ impl ValueList {
         self.iter().any(|other| other == value)
     }
 
-    /// Returns the values as consecutive slices; all but the last are full blocks. If two lists share a block, both return the same slice
-    /// in memory.
+    /// Returns the values as consecutive slices; all but the last are full blocks.
+    /// If two lists share a block, both return the same slice in memory.
     pub fn blocks(&self) -> impl Iterator<Item = &[Value]> {
         self.0.slices()
     }
@@ -222,7 +227,8 @@ impl Hash for ValueList {
     }
 }
 
-/// Writes a JSON array. Serializers that are not human-readable, such as the digest's, get a cached hash in place of the full blocks.
+/// Writes a JSON array. Serializers that are not human-readable, such as the digest's, get a cached hash in
+/// place of the full blocks.
 impl Serialize for ValueList {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
@@ -238,7 +244,8 @@ impl<'de> Deserialize<'de> for ValueList {
     }
 }
 
-/// A visitor that reads null as an empty list, as Maelstrom does: Go serializes a nil slice as null. A missing field is still an error.
+/// A visitor that reads null as an empty list, as Maelstrom does: Go serializes a nil slice as null.
+/// A missing field is still an error.
 struct ListOrNull;
 
 impl<'de> Visitor<'de> for ListOrNull {

@@ -11,8 +11,8 @@ use super::index::{self, Index};
 use super::list::{BlockIter, Blocks, ValueList};
 use crate::base::hash::{hash_of, mix};
 
-/// An insertion-ordered set with constant-time lookup, 16 bytes inline. A set of one value does not allocate, which saves memory in very
-/// large clusters, where nodes often hold a single value.
+/// An insertion-ordered set with constant-time lookup, 16 bytes inline. A set of one value does not allocate,
+/// which saves memory in very large clusters, where nodes often hold a single value.
 #[derive(Clone, Debug, Default)]
 pub struct ValueSet(SetRepr);
 
@@ -27,11 +27,12 @@ enum SetRepr {
 #[derive(Clone, Debug, Default)]
 struct IndexedValues {
     values: Blocks,
-    /// Lookup table for small integers: `small_ints[n]` is the position of `n` in `values` plus 1, or 0 if `n` is absent. Most workloads
-    /// number their values, and this table is several times as fast as the hash table.
+    /// Lookup table for small integers: `small_ints[n]` is the position of `n` in `values` plus 1, or 0 if
+    /// `n` is absent. Most workloads number their values, and this table is several times as fast as the hash
+    /// table.
     small_ints: Vec<u32>,
-    /// Positions in `values` of all values that `small_ints` does not cover. To save memory in very large clusters, hashes are not stored: an
-    /// entry takes four bytes and a control byte.
+    /// Positions in `values` of all values that `small_ints` does not cover. To save memory in very large
+    /// clusters, hashes are not stored: an entry takes four bytes and a control byte.
     positions: HashTable<u32>,
     /// Index by fingerprint. Built and updated lazily by `update_index`, so it may lack the newest values.
     index: Option<Box<Index>>,
@@ -59,7 +60,8 @@ impl IndexedValues {
         u32::try_from(self.values.len()).expect("a set holds fewer than 2^32 values")
     }
 
-    /// Inserts a value that `small_ints` does not cover. Grows `small_ints` if that table stays dense, and otherwise uses the hash table.
+    /// Inserts a value that `small_ints` does not cover.
+    /// Grows `small_ints` if that table stays dense, and otherwise uses the hash table.
     #[inline(never)]
     fn insert_slow(&mut self, value: &Value) -> (u32, bool) {
         const MAX_SLOTS_PER_VALUE: usize = 4;
@@ -68,7 +70,8 @@ impl IndexedValues {
         if let Some(integer) = value.as_index().filter(|integer| *integer < max_slots) {
             let old_len = self.small_ints.len();
             self.small_ints.resize((integer + 1).next_power_of_two().max(MIN_SLOTS), 0);
-            // Enter the integers that `small_ints` now covers. Their hash table entries remain, but are no longer used.
+            // Enter the integers that `small_ints` now covers.
+            // Their hash table entries remain, but are no longer used.
             for (pos, member) in (1..).zip(self.values.iter_from(0)) {
                 if let Some(integer) = member.as_index().filter(|integer| *integer >= old_len)
                     && let Some(slot) = self.small_ints.get_mut(integer)
@@ -105,7 +108,8 @@ impl IndexedValues {
     }
 }
 
-/// Returns the fingerprint of a value. It is below 2^53, so that JSON readers that use floats do not round it.
+/// Returns the fingerprint of a value.
+/// It is below 2^53, so that JSON readers that use floats do not round it.
 pub fn fingerprint(value: &Value) -> u64 {
     mix(hash_of(value)) % FINGERPRINTS
 }
@@ -172,7 +176,8 @@ impl ValueSet {
         }
     }
 
-    /// Groups the values into buckets by `fingerprint % modulus`. Returns each bucket's sum of fingerprints, modulo [`FINGERPRINTS`].
+    /// Groups the values into buckets by `fingerprint % modulus`.
+    /// Returns each bucket's sum of fingerprints, modulo [`FINGERPRINTS`].
     ///
     /// # Panics
     /// If `modulus` is 0.
@@ -182,7 +187,8 @@ impl ValueSet {
 
     crate::former_name!(sums => bucket_sums(self: &mut Self, modulus: u64) -> Vec<u64>);
 
-    /// Calls `f` with the [`bucket_sums`](ValueSet::bucket_sums), and returns its result. This saves copying the sums.
+    /// Calls `f` with the [`bucket_sums`](ValueSet::bucket_sums), and returns its result.
+    /// This saves copying the sums.
     pub fn with_sums<T>(&mut self, modulus: u64, f: impl FnOnce(&[u64]) -> T) -> T {
         match &mut self.0 {
             SetRepr::Empty => f(&vec![0; modulus as usize]),
@@ -191,7 +197,8 @@ impl ValueSet {
         }
     }
 
-    /// Returns the values whose `fingerprint % modulus` is in `buckets`, with their fingerprints, in order of arrival.
+    /// Returns the values whose `fingerprint % modulus` is in `buckets`, with their fingerprints, in order of
+    /// arrival.
     ///
     /// # Panics
     /// If `modulus` is 0.
@@ -221,8 +228,9 @@ impl ValueSet {
         }
     }
 
-    /// Compares the values whose `fingerprint % modulus` is in `buckets` with `remote`, a peer's fingerprints in the same buckets. Returns
-    /// the values that the peer lacks, in order of arrival, and the fingerprints that only the peer has.
+    /// Compares the values whose `fingerprint % modulus` is in `buckets` with `remote`, a peer's fingerprints
+    /// in the same buckets. Returns the values that the peer lacks, in order of arrival, and the fingerprints
+    /// that only the peer has.
     ///
     /// # Panics
     /// If `modulus` is 0.

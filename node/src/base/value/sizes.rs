@@ -1,4 +1,5 @@
-//! Simulated sizes of values. A value is stored as a short number, but counts as large on the network, so it costs no time and no memory.
+//! Simulated sizes of values. A value is stored as a short number, but counts as large on the network, so it
+//! costs no time and no memory.
 //!
 //! Each size is derived from the seed and the value, so no sizes are stored.
 
@@ -31,7 +32,8 @@ impl ValueSizes {
         self.draw_size(value.identity())
     }
 
-    /// Returns the total size of the values in a payload, in bytes. `hash_payload` must hash the payload, which visits each value in it.
+    /// Returns the total size of the values in a payload, in bytes.
+    /// `hash_payload` must hash the payload, which visits each value in it.
     pub fn total(&self, hash_payload: &dyn Fn(&mut dyn Hasher)) -> u64 {
         let mut sum = SizeSum { sizes: self, bytes: 0 };
         if *self != ValueSizes::NONE {
@@ -54,7 +56,8 @@ impl ValueSizes {
     }
 }
 
-/// A `Hasher` that computes no hash, but adds up the sizes of values. Of all types in a payload, only [`Value`] calls `write_i128`.
+/// A `Hasher` that computes no hash, but adds up the sizes of values.
+/// Of all types in a payload, only [`Value`] calls `write_i128`.
 struct SizeSum<'a> {
     sizes: &'a ValueSizes,
     bytes: u64,

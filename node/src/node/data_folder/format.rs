@@ -32,7 +32,8 @@ pub(super) struct Record {
     pub(super) nodes: Vec<String>,
     /// The Unix time of the first start.
     pub(super) created_ns: u64,
-    /// How often the node has started. While this is 0, there is no file, and the record has no node and no state.
+    /// How often the node has started.
+    /// While this is 0, there is no file, and the record has no node and no state.
     pub(super) starts: u64,
     pub(super) state: Box<RawValue>,
 }
@@ -65,7 +66,8 @@ impl Record {
     }
 }
 
-/// Serializes a state, and checks that it can be read back. Otherwise a node would acknowledge writes that it loses at its next start.
+/// Serializes a state, and checks that it can be read back.
+/// Otherwise a node would acknowledge writes that it loses at its next start.
 pub(crate) fn encode_state<D: Data>(state: &D) -> Result<Box<RawValue>, DataError> {
     let refuse = |reason| DataError::NotSerializable { type_name: std::any::type_name::<D>(), reason };
     let json = to_raw_value(state).map_err(|error| {
@@ -80,7 +82,8 @@ pub(crate) fn encode_state<D: Data>(state: &D) -> Result<Box<RawValue>, DataErro
     Ok(json)
 }
 
-/// Parses a state. A field that `D` lacks is an error: it may have been renamed, and the next store would lose it.
+/// Parses a state.
+/// A field that `D` lacks is an error: it may have been renamed, and the next store would lose it.
 pub(super) fn decode_state<D: Data>(json: &RawValue) -> Result<D, String> {
     let mut unknown = None;
     let parser = &mut serde_json::Deserializer::from_str(json.get());

@@ -2,7 +2,8 @@
 
 use crate::base::time::{Span, Time};
 
-/// The pending timers with their deadlines, in the order in which they will fire. Each timer occurs at most once.
+/// The pending timers with their deadlines, in the order in which they will fire.
+/// Each timer occurs at most once.
 #[derive(Debug)]
 pub(super) struct Timers<T>(Vec<(Time, T)>);
 
@@ -21,8 +22,8 @@ impl HandlerTime {
 
     /// Returns the deadline of a timer that this handler sets.
     ///
-    /// The delay counts from when the handler was due, so periodic timers do not drift. If that deadline has already passed, the delay counts
-    /// from now, so missed periods are skipped.
+    /// The delay counts from when the handler was due, so periodic timers do not drift.
+    /// If that deadline has already passed, the delay counts from now, so missed periods are skipped.
     fn deadline(self, delay: Span) -> Time {
         let due = self.due + delay;
         if due > self.now { due } else { self.now + delay }

@@ -1,9 +1,10 @@
 //! Reliable connections between nodes, over a network that loses, delays and duplicates messages.
 //!
-//! As with TCP, messages arrive once and in order, or both ends learn that the connection is broken. Acknowledgements and retransmissions are
-//! ordinary messages, so they count in figures.
+//! As with TCP, messages arrive once and in order, or both ends learn that the connection is broken.
+//! Acknowledgements and retransmissions are ordinary messages, so they count in figures.
 //!
-//! Each endpoint picks a random connection id, and frames carry both ids. The ids identify stale frames, such as those from before a restart.
+//! Each endpoint picks a random connection id, and frames carry both ids.
+//! The ids identify stale frames, such as those from before a restart.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -82,7 +83,8 @@ pub enum Arrival<M> {
 pub struct Connections<M> {
     timeout: Span,
     peers: BTreeMap<NodeId, Connection<M>>,
-    /// For each peer, the connection id that it used in the last closed connection. Late frames with that id must not open a new one.
+    /// For each peer, the connection id that it used in the last closed connection.
+    /// Late frames with that id must not open a new one.
     closed_ids: BTreeMap<NodeId, u64>,
 }
 
@@ -154,7 +156,8 @@ impl<M: Clone> Connections<M> {
         Some(connection.ends())
     }
 
-    /// Processes a frame. Returns the messages that can now be delivered in order, and [`Arrival::Broken`] if a connection broke.
+    /// Processes a frame. Returns the messages that can now be delivered in order, and [`Arrival::Broken`] if
+    /// a connection broke.
     pub fn receive<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
@@ -203,7 +206,8 @@ impl<M: Clone> Connections<M> {
         arrivals
     }
 
-    /// Retransmits unacknowledged messages, closes connections that timed out, and sets `timer` again. Returns the timed-out peers.
+    /// Retransmits unacknowledged messages, closes connections that timed out, and sets `timer` again.
+    /// Returns the timed-out peers.
     pub fn tick<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
@@ -257,8 +261,8 @@ impl<M> Connection<M> {
         Ends { sender: self.local_id, receiver: self.remote_id }
     }
 
-    /// Returns whether a frame with these ids belongs to this connection. An id that is still unknown matches any, so if both nodes
-    /// open a connection at the same time, the two become one.
+    /// Returns whether a frame with these ids belongs to this connection. An id that is still unknown matches
+    /// any, so if both nodes open a connection at the same time, the two become one.
     fn accepts(&self, ends: Ends) -> bool {
         self.remote_id.is_none_or(|remote_id| remote_id == ends.sender)
             && ends.receiver.is_none_or(|receiver| receiver == self.local_id)

@@ -1,4 +1,5 @@
-//! A random number generator that a library can store. It forwards to the generator of the current handler, which changes with each input.
+//! A random number generator that a library can store.
+//! It forwards to the generator of the current handler, which changes with each input.
 
 use std::cell::RefCell;
 use std::convert::Infallible;
@@ -15,8 +16,8 @@ thread_local! {
 
 /// A random number generator for libraries that store theirs.
 ///
-/// It has no state of its own. Inside [`Context::lend_rng`], every copy draws from the current handler's generator, so the run stays
-/// deterministic. It implements the traits of the current version of `rand`.
+/// It has no state of its own. Inside [`Context::lend_rng`], every copy draws from the current handler's
+/// generator, so the run stays deterministic. It implements the traits of the current version of `rand`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HandlerRng;
 

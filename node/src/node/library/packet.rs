@@ -8,9 +8,11 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::base::value::{Value, feed_unreadable};
 
-/// A message that only a library can read. It can be the whole [`Node::Message`](crate::node::Node::Message), or a part of it.
+/// A message that only a library can read.
+/// It can be the whole [`Node::Message`](crate::node::Node::Message), or a part of it.
 ///
-/// Reports show which messages carried a workload's value. They cannot decode the bytes, so a node can declare what a packet contains:
+/// Reports show which messages carried a workload's value.
+/// They cannot decode the bytes, so a node can declare what a packet contains:
 ///
 /// ```
 /// use rumormill_node::library::Packet;
@@ -40,7 +42,8 @@ impl Packet {
         self
     }
 
-    /// Declares the workload's values that the packet contains. For a packet without values, pass an empty list.
+    /// Declares the workload's values that the packet contains.
+    /// For a packet without values, pass an empty list.
     #[must_use]
     pub fn with_values(mut self, values: impl IntoIterator<Item = Value>) -> Packet {
         self.values = Some(values.into_iter().collect());
@@ -71,7 +74,8 @@ impl fmt::Debug for Packet {
     }
 }
 
-/// Reports find the values in a message by hashing it. So the hash includes the declared values or, if none were declared, a marker.
+/// Reports find the values in a message by hashing it.
+/// So the hash includes the declared values or, if none were declared, a marker.
 impl Hash for Packet {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.text.hash(state);
@@ -83,7 +87,8 @@ impl Hash for Packet {
     }
 }
 
-/// The serialized form of a [`Packet`]. It is an enum because a message's `type` on the wire is the name of its variant.
+/// The serialized form of a [`Packet`].
+/// It is an enum because a message's `type` on the wire is the name of its variant.
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum WirePacketRef<'a> {

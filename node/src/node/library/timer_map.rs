@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-/// The pending timers of a library, each with a number that a [`Node::Timer`](crate::node::Node::Timer) can hold.
+/// The pending timers of a library, each with a number that a [`Node::Timer`](crate::node::Node::Timer) can
+/// hold.
 ///
-/// Timers of a node must be `Copy`, `Eq` and `Hash`. Those of a library often are not, so the node keeps them here:
+/// Timers of a node must be `Copy`, `Eq` and `Hash`.
+/// Those of a library often are not, so the node keeps them here:
 ///
 /// ```
 /// # use rumormill_node::{library::TimerMap, node::{Context, Node}, time::Span};
@@ -47,7 +49,8 @@ impl<T> TimerMap<T> {
         self.pending.remove(&id).unwrap_or_else(|| panic!("timer {id} is not pending"))
     }
 
-    /// Removes the first timer for which the condition holds, and returns its number, so that the node can cancel it.
+    /// Removes the first timer for which the condition holds, and returns its number, so that the node can
+    /// cancel it.
     pub fn take(&mut self, condition: impl Fn(&T) -> bool) -> Option<u64> {
         let id = self.pending.iter().find(|(_, timer)| condition(timer)).map(|(id, _)| *id)?;
         self.pending.remove(&id);

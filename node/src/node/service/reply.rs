@@ -1,4 +1,5 @@
-//! The wire format of a service's responses: one type for each kind, and errors in the same format as those of nodes.
+//! The wire format of a service's responses: one type for each kind, and errors in the same format as those
+//! of nodes.
 
 use serde::{Deserialize, Serialize};
 

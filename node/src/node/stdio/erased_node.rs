@@ -28,11 +28,13 @@ pub(super) enum WireEffect {
     Abort(NotSerializable),
 }
 
-/// A type-erased node. The host fetches the effects that the node requests with [`take_effects`](ErasedNode::take_effects).
+/// A type-erased node.
+/// The host fetches the effects that the node requests with [`take_effects`](ErasedNode::take_effects).
 pub(super) trait ErasedNode {
     /// Starts the node, from the state in the folder if there is one.
     ///
-    /// The effects of a first start are applied only at the next input, because peers may not have started yet.
+    /// The effects of a first start are applied only at the next input, because peers may not have started
+    /// yet.
     fn start(
         &mut self,
         me: NodeId,
@@ -44,7 +46,8 @@ pub(super) trait ErasedNode {
     /// Returns the roles of the protocol, if it has any.
     fn role_layout(&self) -> Option<RoleLayout>;
 
-    /// Returns whether a message with the `type` `tag` is a client's request or Maelstrom's `topology`, and so not from a peer.
+    /// Returns whether a message with the `type` `tag` is a client's request or Maelstrom's `topology`, and
+    /// so not from a peer.
     fn is_request(&self, tag: &str, body: &str) -> bool;
 
     /// Passes a peer's message to the node.

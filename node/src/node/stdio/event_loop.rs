@@ -1,4 +1,5 @@
-//! The event loop of a node on stdin and stdout: a real clock, a thread that reads the input, and output that is flushed after each event.
+//! The event loop of a node on stdin and stdout: a real clock, a thread that reads the input, and output that
+//! is flushed after each event.
 //!
 //! This module does not parse the lines.
 
@@ -40,8 +41,8 @@ pub enum Failure {
     Data(DataError),
 }
 
-/// Like [`serve`], but the node starts from the state in `folder`, and stores its state there. As in the simulator, no effect leaves before
-/// the state that precedes it is on disk.
+/// Like [`serve`], but the node starts from the state in `folder`, and stores its state there.
+/// As in the simulator, no effect leaves before the state that precedes it is on disk.
 ///
 /// # Errors
 /// Those of [`serve`], and if the state cannot be loaded or stored.
@@ -61,7 +62,8 @@ pub fn serve_with_data(
 /// Serves a node until `input` ends or `output` is closed. Both are normal ends, not errors.
 ///
 /// # Errors
-/// If reading or writing fails for another reason, if the reader thread cannot be created, or if a message cannot be sent as JSON.
+/// If reading or writing fails for another reason, if the reader thread cannot be created, or if a message
+/// cannot be sent as JSON.
 pub fn serve(
     mut host: Stdio,
     input: Box<dyn Read + Send>,

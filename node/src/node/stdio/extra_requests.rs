@@ -8,6 +8,7 @@ pub trait ExtraRequestHandler {
     /// Answers a request. Takes and returns JSON bodies.
     ///
     /// # Errors
-    /// A description of what is wrong with the request. The client gets it with the error code for a malformed request.
+    /// A description of what is wrong with the request.
+    /// The client gets it with the error code for a malformed request.
     fn answer(&self, tag: &str, body: &str) -> Result<String, String>;
 }

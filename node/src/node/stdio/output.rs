@@ -1,4 +1,5 @@
-//! The output of a node that runs as a process: numbered messages for stdout, and log lines for stderr. This module does not know the node.
+//! The output of a node that runs as a process: numbered messages for stdout, and log lines for stderr.
+//! This module does not know the node.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

@@ -1,5 +1,6 @@
-//! Serializes an enum value as a flat JSON object: `Tell { value: 1 }` becomes `{"type": "Tell", "value": 1}`.
-//! If a Rust type does not fit this format, the error message says how to fix the type.
+//! Serializes an enum value as a flat JSON object: `Tell { value: 1 }` becomes
+//! `{"type": "Tell", "value": 1}`. If a Rust type does not fit this format, the error message says how to fix
+//! the type.
 
 use std::io;
 
@@ -9,7 +10,8 @@ use serde::{Serialize, Serializer};
 /// Serializes a payload as a message body, such as `{"type": "Tell", "value": 1}`.
 ///
 /// # Errors
-/// If the payload is not an enum, or its variant has unnamed fields. A variant that wraps a single struct is allowed.
+/// If the payload is not an enum, or its variant has unnamed fields.
+/// A variant that wraps a single struct is allowed.
 pub fn encoded(payload: &impl Serialize) -> serde_json::Result<String> {
     let mut text = Vec::new();
     encode(payload, &mut text)?;
@@ -21,7 +23,8 @@ pub(super) fn encode(payload: &impl Serialize, text: &mut Vec<u8>) -> serde_json
     payload.serialize(FlatSerializer { text, tag: None })
 }
 
-/// A JSON format with spaces after commas and colons. Floats without a fractional part are written as integers.
+/// A JSON format with spaces after commas and colons.
+/// Floats without a fractional part are written as integers.
 struct SpacedFormatter;
 
 impl serde_json::ser::Formatter for SpacedFormatter {
@@ -43,7 +46,8 @@ impl serde_json::ser::Formatter for SpacedFormatter {
     }
 }
 
-/// The serializer for an enum value. While it serializes the content of a variant such as `Tell(Fields)`, `tag` is the variant's name.
+/// The serializer for an enum value.
+/// While it serializes the content of a variant such as `Tell(Fields)`, `tag` is the variant's name.
 struct FlatSerializer<'a> {
     text: &'a mut Vec<u8>,
     tag: Option<&'static str>,
@@ -61,7 +65,8 @@ impl<'a> FlatSerializer<'a> {
     }
 }
 
-/// Appends a quoted name. Names of fields and variants rarely need escapes, so the common case skips serde_json.
+/// Appends a quoted name.
+/// Names of fields and variants rarely need escapes, so the common case skips serde_json.
 fn write_name(text: &mut Vec<u8>, name: &str) {
     if name.bytes().all(|byte| byte >= b' ' && byte != b'"' && byte != b'\\') {
         text.push(b'"');
@@ -101,7 +106,8 @@ impl_serialize_fields!(SerializeStructVariant);
 const MAP_FORM: &str = "a map";
 
 impl FlatSerializer<'_> {
-    /// Returns the error for a type that does not fit a flat body. `form` says what serde makes of the type, such as "a list".
+    /// Returns the error for a type that does not fit a flat body.
+    /// `form` says what serde makes of the type, such as "a list".
     fn unsupported<T>(&self, form: &str) -> serde_json::Result<T> {
         Err(serde::ser::Error::custom(match self.tag {
             None => format!(

@@ -15,7 +15,8 @@ pub struct JsonBody {
     pub text: String,
     /// The line's `src`, if it differs from the node that printed the line.
     pub sender: Option<String>,
-    /// Length in bytes of the line that the program printed, without its newline. `None` if no program printed the message.
+    /// Length in bytes of the line that the program printed, without its newline.
+    /// `None` if no program printed the message.
     pub line_length: Option<u32>,
 }
 
@@ -29,7 +30,8 @@ impl JsonBody {
     }
 }
 
-/// Hashes the text and also each value in it, because `Payload::mentions` finds a value by watching what a message hashes.
+/// Hashes the text and also each value in it, because `Payload::mentions` finds a value by watching what a
+/// message hashes.
 impl Hash for JsonBody {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.text.hash(state);

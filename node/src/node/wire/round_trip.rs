@@ -1,5 +1,5 @@
-//! A check that payloads survive serialization: each payload is serialized, parsed again, and compared. Error messages tell the author of
-//! the payload's type how to fix the type.
+//! A check that payloads survive serialization: each payload is serialized, parsed again, and compared.
+//! Error messages tell the author of the payload's type how to fix the type.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -10,7 +10,8 @@ use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::node::Data;
 
-/// The error for a payload that cannot be sent as JSON: the payload's type and variant, the reason, and a hint for the fix.
+/// The error for a payload that cannot be sent as JSON: the payload's type and variant, the reason, and a
+/// hint for the fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{type_path} cannot be sent between processes: {reason}")]
 pub struct NotSerializable {
@@ -19,7 +20,8 @@ pub struct NotSerializable {
 }
 
 impl NotSerializable {
-    /// Returns the error for a message that contains the id of a node outside the cluster. Its receiver would reject it.
+    /// Returns the error for a message that contains the id of a node outside the cluster.
+    /// Its receiver would reject it.
     pub fn unknown_node<T: Data>(message: &T, node: NodeId) -> NotSerializable {
         let reason = format!(
             "it contains node number {}, which is not in the cluster; use an `Option<NodeId>` if there may be no node",
@@ -44,7 +46,8 @@ pub fn check_round_trip<T: Data>(payload: &T) -> Result<String, NotSerializable>
     round_trip.check(encoded(payload)).map_err(|reason| NotSerializable { type_path: type_path(), reason })
 }
 
-/// The part of [`check_round_trip`] that is not generic, so that it is compiled once instead of for each payload type.
+/// The part of [`check_round_trip`] that is not generic, so that it is compiled once instead of for each
+/// payload type.
 struct RoundTripCheck<'a> {
     payload: &'a dyn fmt::Debug,
     hash: u64,
@@ -72,7 +75,8 @@ impl RoundTripCheck<'_> {
                 body.len()
             ));
         }
-        // Send the body through a complete line. If the envelope does not come back intact, a field of the payload has overwritten it.
+        // Send the body through a complete line.
+        // If the envelope does not come back intact, a field of the payload has overwritten it.
         let mut line = Vec::new();
         write_line(&mut line, Envelope { src: "n0", dest: "n1", in_reply_to: Some(1), msg_id: 2 }, &body);
         let line = String::from_utf8(line).expect("JSON is UTF-8");
@@ -100,7 +104,8 @@ impl RoundTripCheck<'_> {
                 format!("it is serialized as {}, which cannot be parsed: {error}", abbreviate(&body))
             }
         };
-        // If the round trip succeeds without the envelope, a payload field collides with an envelope key such as `msg_id`.
+        // If the round trip succeeds without the envelope, a payload field collides with an envelope key such
+        // as `msg_id`.
         let passes_alone = (self.parse)(tag, &body).is_ok_and(|(hash, _)| hash == self.hash);
         Err(if passes_alone { RESERVED_FIELD_HINT.to_owned() } else { reason })
     }
@@ -133,8 +138,8 @@ impl CheckedVariants {
     /// A set in which all variants count as checked, so that no further payload is checked.
     pub const ALL: CheckedVariants = CheckedVariants(u64::MAX);
 
-    /// Returns whether this is the first payload of its variant, and marks the variant as checked. In enums with more than 64 variants,
-    /// some variants share a mark.
+    /// Returns whether this is the first payload of its variant, and marks the variant as checked.
+    /// In enums with more than 64 variants, some variants share a mark.
     #[inline(always)]
     pub fn is_first<T>(&mut self, payload: &T) -> bool {
         let mut hasher = DiscriminantHasher(0);
@@ -252,7 +257,8 @@ mod tests {
         Two,
     }
 
-    /// Returns the text of the error for a payload. Names of types are shortened: the path of this module is removed.
+    /// Returns the text of the error for a payload.
+    /// Names of types are shortened: the path of this module is removed.
     fn error_text<T: Data>(payload: &T) -> String {
         let error = check_round_trip(payload).expect_err("the payload does not survive the round trip");
         error.to_string().replace(concat!(module_path!(), "::"), "")

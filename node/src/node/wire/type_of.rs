@@ -29,7 +29,8 @@ macro_rules! without_variant {
     };
 }
 
-/// Generates the `Serializer` methods for enum variants. The listed parameters are those after the variant's name.
+/// Generates the `Serializer` methods for enum variants.
+/// The listed parameters are those after the variant's name.
 macro_rules! with_variant {
     ($($serialize:ident $(<$content:ident>)? ($($argument:ty)?) -> $result:ty;)*) => {$(
         fn $serialize $(<$content: Serialize + ?Sized>)? (

@@ -1,4 +1,5 @@
-//! Draws a small random value of any type that can be deserialized: a deserializer that answers each question with a random number.
+//! Draws a small random value of any type that can be deserialized: a deserializer that answers each question
+//! with a random number.
 //!
 //! Seeds of users' tests depend on the order and the ranges of these draws.
 

@@ -1,4 +1,5 @@
-//! Member lists. A node usually lists nearly the whole cluster, so a few ranges of ids store its list compactly.
+//! Member lists.
+//! A node usually lists nearly the whole cluster, so a few ranges of ids store its list compactly.
 
 use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

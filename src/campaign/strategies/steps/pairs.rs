@@ -1,8 +1,8 @@
-//! A pair is one fault at one step. This module lists those that the hunt's kinds and scope allow, and turns each
-//! into a line of a script.
+//! A pair is one fault at one step.
+//! This module lists those that the hunt's kinds and scope allow, and turns each into a line of a script.
 //!
-//! A fault of a node begins right after its step. A fault of a message, of a write or of a clock must begin before
-//! the step, so an earlier one triggers it.
+//! A fault of a node begins right after its step.
+//! A fault of a message, of a write or of a clock must begin before the step, so an earlier one triggers it.
 
 use rumormill_core::internal::script::{
     Absence, Arrival, Cue, Effect, Line, Roles, Step, StepEvent, TICK, Target, Transport, UsualTask, scale,
@@ -29,8 +29,8 @@ const LONG_UNITS: f64 = 1.25;
 /// The longest quick outage, in units. The node is back in time for a retry.
 const QUICK_UNITS: f64 = 0.02;
 
-/// The time for which a fault that waits for its step goes on after the step is due, in units. It allows for a
-/// reconnect.
+/// The time for which a fault that waits for its step goes on after the step is due, in units.
+/// It allows for a reconnect.
 const SLACK_UNITS: f64 = 0.02;
 
 /// The steps of a clock, in seconds.
@@ -83,8 +83,8 @@ pub(super) fn list_pairs(planner: &Planner<'_>) -> Vec<Pair> {
 }
 
 impl Rules<'_> {
-    /// Returns the index of the step after which a fault begins that is aimed at the last of these. `None` if the
-    /// fault does not apply to it.
+    /// Returns the index of the step after which a fault begins that is aimed at the last of these.
+    /// `None` if the fault does not apply to it.
     fn find_trigger(&self, fault: StepFault, steps: &[Step]) -> Option<usize> {
         let own = steps.len() - 1;
         let step = steps[own];

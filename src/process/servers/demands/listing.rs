@@ -171,7 +171,8 @@ impl Listing {
         })
     }
 
-    /// Describes the first line that differs from the expected one. White space around lines, and empty lines, do not count.
+    /// Describes the first line that differs from the expected one.
+    /// White space around lines, and empty lines, do not count.
     pub(super) fn compare_with(&self, expected: &str) -> Option<Mismatch> {
         let expected = list_lines(expected);
         let mut outputs = self.parts.iter().map(|part| (part, list_lines(&part.pages[0])));
@@ -187,7 +188,8 @@ impl Listing {
         };
         Some(Mismatch {
             text: format!("{} has {}{place}, but should have {}", self.name, quote(&lines), quote(&expected)),
-            // A smaller run must not get from too much to too little, which it may print only because it has less data.
+            // A smaller run must not get from too much to too little, which it may print only because it has
+            // less data.
             identity: if is_excess(&lines, &expected) { "too much in the output" } else { "wrong output" },
             cited: Vec::from_iter(part.read),
             outlook: Outlook::Open,
@@ -242,7 +244,8 @@ fn list_lines(text: &str) -> Vec<&str> {
     text.lines().map(str::trim).filter(|line| !line.is_empty()).collect()
 }
 
-/// Turns the error of a final request into an empty response, if a check has asked for a key that the server does not know.
+/// Turns the error of a final request into an empty response, if a check has asked for a key that the server
+/// does not know.
 pub(in crate::process::servers) fn accept_unknown_key(
     deployment: &Deployment,
     request: &Body,
@@ -267,7 +270,8 @@ pub(in crate::process::servers) fn accept_unknown_key(
     Err(error)
 }
 
-/// Returns what each node has answered to the final requests of a template, or `None` if one of those has not succeeded.
+/// Returns what each node has answered to the final requests of a template, or `None` if one of those has not
+/// succeeded.
 pub(in crate::process::servers) fn list_responses(
     site: &Site,
     clients: &Clients,

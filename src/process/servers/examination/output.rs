@@ -26,7 +26,8 @@ const ERROR_WORDS: [&str; 5] = ["error", "fatal", "failed", "refused", "no such"
 /// What a check that fails has said.
 pub(super) struct Findings {
     pub(super) sentence: String,
-    /// The whole sentence, and the error of a stack trace on stderr: a check may print a line, and then crash.
+    /// The whole sentence, and the error of a stack trace on stderr: a check may print a line, and then
+    /// crash.
     pub(super) cause: String,
     /// The positions of the cited operations in the history.
     pub(super) cited: Vec<usize>,
@@ -71,7 +72,8 @@ pub(super) fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usiz
     }
 }
 
-/// Says why a check that has passed could not have failed. A pipe has the status of its last command, and so hides the errors of others.
+/// Says why a check that has passed could not have failed.
+/// A pipe has the status of its last command, and so hides the errors of others.
 pub(super) fn explain_empty_pass(
     check: &Check,
     results: &[(NodeId, TaskEnd)],

@@ -1,8 +1,8 @@
-//! The probes that end a run of servers: each server must be ready and stay up, and each node must answer each type
-//! of request.
+//! The probes that end a run of servers: each server must be ready and stay up, and each node must answer
+//! each type of request.
 //!
-//! Probes know no workload, and decide nothing: they collect an [`Ending`] for the rule of recovery. They follow the
-//! user's checks, which therefore never see a request twice.
+//! Probes know no workload, and decide nothing: they collect an [`Ending`] for the rule of recovery.
+//! They follow the user's checks, which therefore never see a request twice.
 
 use rumormill_core::internal::{ProblemKind, WarningKind};
 
@@ -90,7 +90,8 @@ impl Examiner<'_, '_> {
         Ok(())
     }
 
-    /// Asks servers, nodes and clients in turn. It ends at the first of them that fails, since the others depend on it.
+    /// Asks servers, nodes and clients in turn.
+    /// It ends at the first of them that fails, since the others depend on it.
     fn collect_ending(&mut self, probed: &mut Probed) -> Result<(), Stopped> {
         let has_failed =
             |probed: &Probed| probed.judge().iter().any(|doubt| doubt.severity > Severity::Warning);
@@ -166,8 +167,8 @@ impl Examiner<'_, '_> {
         }
     }
 
-    /// Lets the exits with status 0 of a server count as crashes, if it keeps exiting since the faults, and its role
-    /// stays up without them.
+    /// Lets the exits with status 0 of a server count as crashes, if it keeps exiting since the faults, and
+    /// its role stays up without them.
     fn watch_quitting_servers(&self, nodes: &[NodeId]) {
         let Some(faults) = self.find_faulty_time(Time::ZERO) else { return };
         let mut quitting = nodes.to_vec();
@@ -302,7 +303,8 @@ impl Examiner<'_, '_> {
         Ok(())
     }
 
-    /// Tells the servers that requests of this type follow. A load may promise unique ids, so a correct program may die of a duplicate.
+    /// Tells the servers that requests of this type follow.
+    /// A load may promise unique ids, so a correct program may die of a duplicate.
     pub(super) fn announce(&self, requests: &RequestType) {
         self.servers().site.duplicates.are_possible |= !requests.is_repeatable;
     }

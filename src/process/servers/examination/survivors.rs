@@ -1,5 +1,5 @@
-//! Asks the client processes that have lived through the faults. One is stuck if it keeps failing a request with
-//! which a new process succeeds.
+//! Asks the client processes that have lived through the faults.
+//! One is stuck if it keeps failing a request with which a new process succeeds.
 
 use rumormill_core::internal::{RECOVERY_TIME, WarningKind};
 
@@ -15,15 +15,18 @@ use crate::process::virtual_time::checks::{CheckFailure, Outlook};
 use crate::process::virtual_time::patience::{Patience, stretch_pause};
 use crate::workload::Problem;
 
-/// Virtual time between two requests to a survivor. A pool may need one failure for each of its broken connections.
+/// Virtual time between two requests to a survivor.
+/// A pool may need one failure for each of its broken connections.
 const RETRY_DELAY: Span = Span::from_millis(500);
 
-/// Number of failures of a survivor after which a new process first shows whether the request can succeed at all.
+/// Number of failures of a survivor after which a new process first shows whether the request can succeed at
+/// all.
 const FAILURES_BEFORE_CONTROL: u32 = 2;
 
 /// A process that has not recovered.
 pub(super) struct StuckClient {
-    /// The number in its $RUMORMILL_CLIENT. The history has a new name for a client after each unknown outcome.
+    /// The number in its $RUMORMILL_CLIENT.
+    /// The history has a new name for a client after each unknown outcome.
     pub(super) number: u32,
     node: NodeId,
     /// What it did, as a clause.
@@ -109,7 +112,8 @@ impl Examiner<'_, '_> {
         Some(StuckClient { number: client.number, node: client.node, words, cited })
     }
 
-    /// Repeats a request until the survivor of a client has shown that it can send it, or exits, or its time is over.
+    /// Repeats a request until the survivor of a client has shown that it can send it, or exits, or its time
+    /// is over.
     fn ask_survivor(
         &mut self,
         index: usize,
@@ -174,7 +178,8 @@ impl Examiner<'_, '_> {
     }
 }
 
-/// Returns a request of each type that a node has served since the faults. Those that can be repeated come first.
+/// Returns a request of each type that a node has served since the faults.
+/// Those that can be repeated come first.
 ///
 /// If clients must recover, a refusal counts, too, since it may come from the client alone.
 fn list_requests(ending: &Ending, node: NodeId) -> impl Iterator<Item = (&RequestType, &Body)> {

@@ -11,8 +11,8 @@ use crate::report::short::programs::describe_end;
 /// Number of crashes without a fault after which a server counts as one that keeps crashing.
 const MAX_UNEXPLAINED_CRASHES: usize = 3;
 
-/// Minimum time for which a server must have run for its crash to count as such. One that exits sooner may only be
-/// waiting for another server to start.
+/// Minimum time for which a server must have run for its crash to count as such.
+/// One that exits sooner may only be waiting for another server to start.
 const MIN_UPTIME: Span = Span::from_secs(2);
 
 /// The crashes of all servers.
@@ -107,7 +107,8 @@ impl Crashes {
         self.records[node.index()].crashes.iter().filter(counts).count() >= MAX_UNEXPLAINED_CRASHES
     }
 
-    /// Returns whether a server has yet to show that it stays up: it must run twice as long as before its last crash.
+    /// Returns whether a server has yet to show that it stays up: it must run twice as long as before its
+    /// last crash.
     ///
     /// One crash under a fault is no reason for that doubt.
     pub(crate) fn is_watched(&self, node: NodeId, now: Time) -> bool {
@@ -124,7 +125,8 @@ impl Crashes {
         self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time).count()
     }
 
-    /// Returns words such as "its server ended 3 times after the faults, and last exited with status 1 at 8 s".
+    /// Returns words such as "its server ended 3 times after the faults, and last exited with status 1 at 8
+    /// s".
     pub(crate) fn describe_crashes_since(&self, node: NodeId, time: Time) -> Option<String> {
         let crashes =
             Vec::from_iter(self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time));

@@ -1,4 +1,5 @@
-//! The places at which a listing mentions one id. Two records have it at the same place, and one record at different ones.
+//! The places at which a listing mentions one id.
+//! Two records have it at the same place, and one record at different ones.
 
 use super::records::{Json, is_map, parse_json};
 

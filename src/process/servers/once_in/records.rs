@@ -1,6 +1,7 @@
 //! Counts the records that have each id, in JSON or in lines of text. It knows nothing about requests.
 //!
-//! One record may repeat its id, as in `{"key": "a", "url": "/orders/a"}`. docs/reference/http.md states the rules.
+//! One record may repeat its id, as in `{"key": "a", "url": "/orders/a"}`. docs/reference/http.md states the
+//! rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -99,7 +100,8 @@ impl<'a> IdFinder<'a> {
         }
     }
 
-    /// Counts in an item of a list or a map. It is one record if it is a row, or an object with an id of its own, and has no other id.
+    /// Counts in an item of a list or a map.
+    /// It is one record if it is a row, or an object with an id of its own, and has no other id.
     fn count_in_item(&self, item: &Json) -> Counts<'a> {
         let counts = self.count_in_json(item);
         let is_record = match item {

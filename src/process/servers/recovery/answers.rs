@@ -172,7 +172,8 @@ impl Attempt {
         self.ended.since(self.sent) >= MIN_WAIT
     }
 
-    /// Returns whether it has ended as a request does that gets this reply. Probes have longer timeouts than others.
+    /// Returns whether it has ended as a request does that gets this reply.
+    /// Probes have longer timeouts than others.
     pub(super) fn has_ended_like(&self, reply: Reply) -> bool {
         self.reply == reply
             || (self.reply == Reply::Refused && reply == Reply::NotFound)
@@ -204,10 +205,11 @@ impl RequestType {
         self.attempts.iter().rev().filter(move |attempt| attempt.node == node)
     }
 
-    /// Returns the attempt that stands for a node's state: its latest one, unless an earlier failure still counts.
+    /// Returns the attempt that stands for a node's state: its latest one, unless an earlier failure still
+    /// counts.
     ///
-    /// One success does not show that a shard or a pool has recovered. So after the faults a failure counts until the
-    /// node has served that very request again, and a series of requests.
+    /// One success does not show that a shard or a pool has recovered. So after the faults a failure counts
+    /// until the node has served that very request again, and a series of requests.
     pub(crate) fn find_decisive(&self, node: NodeId) -> Option<&Attempt> {
         let last = self.latest_on(node).next()?;
         if !self.is_repeatable || !last.is_served() {
@@ -261,8 +263,8 @@ impl RequestType {
         (self.last_reply_of(worst) > Some(Reply::Served)).then_some(worst)
     }
 
-    /// Returns a request that can succeed: the one that the node fails although it has served it, or else the latest
-    /// that it or any node has served, or else the first one.
+    /// Returns a request that can succeed: the one that the node fails although it has served it, or else the
+    /// latest that it or any node has served, or else the first one.
     pub(crate) fn choose_known_request(&self, node: NodeId) -> &Body {
         let lost = self
             .find_decisive(node)
@@ -288,8 +290,8 @@ impl RequestType {
     }
 }
 
-/// Returns whether a request only reads, or gets a fresh `$ID` as a probe. If only a header has that id, the body
-/// may have one of its own.
+/// Returns whether a request only reads, or gets a fresh `$ID` as a probe.
+/// If only a header has that id, the body may have one of its own.
 fn is_safe_to_repeat(request: &Body) -> bool {
     HttpRequest::from_json(&request.text).is_some_and(|http| {
         let has_fresh_id = find_generated_id(&request.text).is_some() && http.id_only_in_header().is_none();
@@ -355,7 +357,8 @@ impl Answers {
     pub(crate) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
         let find_last = |node: NodeId| requests.find_decisive(node);
         let lasts = Vec::from_iter(self.nodes.iter().filter_map(|node| find_last(*node)));
-        // While one node fails, the others must keep showing that there is nothing to wait for, such as a job.
+        // While one node fails, the others must keep showing that there is nothing to wait for, such as a
+        // job.
         if requests.is_repeatable
             && lasts.iter().any(|last| last.origin == Origin::Probe && last.reply > Reply::Refused)
         {

@@ -1,7 +1,7 @@
 //! The rule of recovery, on histories that are written as one text for each node.
 //!
-//! A letter is a reply: `s`erved, `r`efused, `d`enied, `n`ot found, `f`ailed, `t`imed out. A bar is the time of the faults.
-//! Capitals are probes, which repeat the request that the node has last served.
+//! A letter is a reply: `s`erved, `r`efused, `d`enied, `n`ot found, `f`ailed, `t`imed out. A bar is the time
+//! of the faults. Capitals are probes, which repeat the request that the node has last served.
 
 use super::*;
 use crate::base::time::{Span, Time};

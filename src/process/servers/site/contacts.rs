@@ -1,4 +1,5 @@
-//! Which nodes have exchanged packets, and so which nodes a fault could reach. It knows neither times nor ports.
+//! Which nodes have exchanged packets, and so which nodes a fault could reach.
+//! It knows neither times nor ports.
 
 use std::cell::RefCell;
 
@@ -26,7 +27,8 @@ impl Contacts {
         }
     }
 
-    /// Returns whether a fault hits this node or one that is connected with it. A fault that names no node hits all.
+    /// Returns whether a fault hits this node or one that is connected with it.
+    /// A fault that names no node hits all.
     pub(crate) fn can_reach(&self, fault: &Fault, node: NodeId) -> bool {
         let named = RefCell::new(Vec::new());
         fault.clone().map_nodes(|named_node| {

@@ -23,7 +23,8 @@ pub(crate) struct Server {
     pub(crate) shutdown: Option<Shutdown>,
     /// The time before which `ready` does not count, because the server has ended with an error before.
     pub(crate) distrusted_until: Time,
-    /// Whether the server was ready after the faults, and then exited with status 0 to be restarted, as periodic jobs do.
+    /// Whether the server was ready after the faults, and then exited with status 0 to be restarted, as
+    /// periodic jobs do.
     pub(crate) has_done_a_round: bool,
     /// Whether the server has exited, and stays down.
     pub(crate) has_left: bool,

@@ -1,4 +1,5 @@
-//! The processes of a program that speaks the lockstep protocol: those that are idle, and those of the nodes of a run.
+//! The processes of a program that speaks the lockstep protocol: those that are idle, and those of the nodes
+//! of a run.
 
 use std::io;
 use std::sync::Mutex;
@@ -30,7 +31,8 @@ pub(crate) struct LockstepPool {
     spawner: Worker<(), io::Result<Lockstep>>,
     /// Whether a later `init` drops all state, so that a process can be reused.
     can_reset: bool,
-    /// What the program writes to stderr before its first input. A reused process repeats it, so that it logs like a new one.
+    /// What the program writes to stderr before its first input.
+    /// A reused process repeats it, so that it logs like a new one.
     startup_stderr: Vec<u8>,
 }
 
@@ -58,7 +60,8 @@ impl LockstepPool {
 
     /// Keeps a process for reuse if it can reset its state. Otherwise kills the process.
     fn release(&self, mut lockstep: Lockstep) {
-        // Read the remaining output first, so that stderr goes to the log of the node that last used this process.
+        // Read the remaining output first, so that stderr goes to the log of the node that last used this
+        // process.
         if self.can_reset && lockstep.process.read_output().is_ok() {
             lockstep.process.stderr_log.reset();
             lockstep.process.stderr_log.add(&self.startup_stderr);
@@ -131,7 +134,8 @@ impl Machines for LockstepMachines {
     }
 
     fn release(&mut self, node: NodeId) {
-        // After a panic or a cancellation, the process may be in the middle of a line, so it cannot be used again.
+        // After a panic or a cancellation, the process may be in the middle of a line, so it cannot be used
+        // again.
         if let Some(lockstep) = self.processes.swap_remove(&node)
             && !std::thread::panicking()
             && !has_cancelled()

@@ -38,7 +38,8 @@ impl MessageNodes {
         self.send_line(&client.to_string(), &with_msg_id(&format!("{{{fields}}}"), msg_id), ctx);
     }
 
-    /// Continues a node's startup: sends `topology` once `init` is answered, and the queued requests once the startup is over.
+    /// Continues a node's startup: sends `topology` once `init` is answered, and the queued requests once the
+    /// startup is over.
     pub(super) fn continue_startup(&mut self, ctx: &mut NodeContext<'_>) {
         let node = &mut self.nodes[ctx.me().index()];
         match (node.stage, self.run.startups[ctx.me().index()].stage) {
@@ -57,7 +58,8 @@ impl MessageNodes {
         }
     }
 
-    /// Sends the program a client's request. As in Maelstrom, requests are queued during the node's first startup, but not after a restart.
+    /// Sends the program a client's request.
+    /// As in Maelstrom, requests are queued during the node's first startup, but not after a restart.
     pub(super) fn send_request(
         &mut self,
         client: ClientId,
@@ -121,8 +123,8 @@ impl MessageNodes {
         self.run.startups[ctx.me().index()].stage = stage;
     }
 
-    /// Records a start of a node, and returns whether a `kill` fault hit the node since its previous start. Maelstrom does not send
-    /// `topology` again after a `kill`.
+    /// Records a start of a node, and returns whether a `kill` fault hit the node since its previous start.
+    /// Maelstrom does not send `topology` again after a `kill`.
     fn record_start_and_check_kill(&mut self, node: NodeId, now: Time) -> bool {
         let previous_start = self.nodes[node.index()].last_started_at.replace(now);
         let Some(previous_start) = previous_start else { return false };
@@ -130,7 +132,8 @@ impl MessageNodes {
         self.kills.iter().any(|fault| (previous_start..now).contains(&fault.at) && affects_node(fault))
     }
 
-    /// At the end of a run, reports nodes that never answered `init` or `topology`, unless an earlier problem may explain their silence.
+    /// At the end of a run, reports nodes that never answered `init` or `topology`, unless an earlier problem
+    /// may explain their silence.
     pub(super) fn report_unanswered_startup(&mut self) {
         if self.run.first_violation().is_some() {
             return;

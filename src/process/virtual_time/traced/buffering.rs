@@ -1,4 +1,5 @@
-//! Finds Python programs that rely on the user's PYTHONUNBUFFERED in place of flushing stdout. All others run without that variable.
+//! Finds Python programs that rely on the user's PYTHONUNBUFFERED in place of flushing stdout.
+//! All others run without that variable.
 
 use std::sync::Arc;
 

@@ -1,6 +1,7 @@
 //! The ends of processes that a node has started, such as the server behind an adapter.
 //!
-//! Programs also start helpers that may fail, so an end never changes a verdict. It explains a run that does not pass.
+//! Programs also start helpers that may fail, so an end never changes a verdict.
+//! It explains a run that does not pass.
 
 use std::os::unix::process::ExitStatusExt as _;
 
@@ -16,7 +17,8 @@ use crate::workload::{Problem, Verdict};
 /// Number of ends that a report names.
 const MAX_NAMED_EXITS: usize = 3;
 
-/// The ends of children in a run. Each has the node and the time of its first occurrence, and what the node logged at that time.
+/// The ends of children in a run.
+/// Each has the node and the time of its first occurrence, and what the node logged at that time.
 #[derive(Debug, Default)]
 pub(super) struct ChildExits(Vec<(ChildExit, ProgramError)>);
 
@@ -27,7 +29,8 @@ impl ChildExits {
         }
     }
 
-    /// Names failed children in a run that does not pass. If there was nothing to judge, any end of a child is given as the reason.
+    /// Names failed children in a run that does not pass.
+    /// If there was nothing to judge, any end of a child is given as the reason.
     pub(super) fn explain(
         mut self,
         summary: &mut Summary,

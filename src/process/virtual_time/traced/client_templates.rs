@@ -10,10 +10,12 @@ use crate::base::hash::IndexMap;
 use crate::process::lock;
 use crate::process::virtual_time::StartError;
 
-/// Maximum number of scripts that get a fork server. Each server is a thread, and each of its templates a process.
+/// Maximum number of scripts that get a fork server.
+/// Each server is a thread, and each of its templates a process.
 const MAX_FORK_SERVERS: usize = 32;
 
-/// A fork server for each list of the shell's arguments. They differ in the variables that they set, which a fork cannot change.
+/// A fork server for each list of the shell's arguments.
+/// They differ in the variables that they set, which a fork cannot change.
 #[derive(Debug, Default)]
 pub(crate) struct ClientTemplates(Mutex<IndexMap<Vec<String>, Option<Arc<ForkServer>>>>);
 

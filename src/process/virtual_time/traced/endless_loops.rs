@@ -36,9 +36,11 @@ impl LoopWatch {
         self.window = None;
     }
 
-    /// Follows a step that took `elapsed` of real time. Returns whether the program has computed for `limit` without a wait of its own.
+    /// Follows a step that took `elapsed` of real time.
+    /// Returns whether the program has computed for `limit` without a wait of its own.
     ///
-    /// A loop that reads the clock now and then, as a garbage collector does, ends each step in time, but virtual time only crawls.
+    /// A loop that reads the clock now and then, as a garbage collector does, ends each step in time, but
+    /// virtual time only crawls.
     pub(super) fn is_over_limit(&mut self, tracer: &Tracer, elapsed: Duration, limit: Duration) -> bool {
         self.window.take_if(|window| tracer.now() > window.start + WINDOW.as_nanos());
         if !tracer.has_throttled_thread() {
@@ -58,7 +60,8 @@ impl LoopWatch {
         used >= limit
     }
 
-    /// Names the busy thread once on stderr if the limit is still far away, so that the user need not wait for the report.
+    /// Names the busy thread once on stderr if the limit is still far away, so that the user need not wait
+    /// for the report.
     pub(super) fn announce(&mut self, tracer: &Tracer, used: Duration, limit: Duration) {
         if self.has_announced || used < STEP_TIMEOUT || limit <= STEP_TIMEOUT {
             return;

@@ -1,4 +1,5 @@
-//! Which exits of programs are right responses to a fault. This module knows neither roles nor who restarts them.
+//! Which exits of programs are right responses to a fault.
+//! This module knows neither roles nor who restarts them.
 
 use rumormill_core::internal::ProcessEnd;
 use signal_hook::consts::{SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS};
@@ -14,7 +15,8 @@ const MAX_EXIT_DELAY: Span = Span::from_secs(10);
 /// Maximum time for which a program counts as starting.
 const MAX_START_TIME: Span = Span::from_secs(10);
 
-/// Time for which a program still counts as starting once it listens. Many open their ports before they join others.
+/// Time for which a program still counts as starting once it listens.
+/// Many open their ports before they join others.
 const LISTENING_TIME: Span = Span::from_secs(1);
 
 /// The signals with which no program gives up on purpose.
@@ -48,7 +50,8 @@ impl Excuses {
         self.latest.retain(|_, excuse| now.since(excuse.fault_end) <= MAX_EXIT_DELAY);
     }
 
-    /// Notes that a node has met a fault. A program may refuse to start without a name, but not die of that later.
+    /// Notes that a node has met a fault.
+    /// A program may refuse to start without a name, but not die of that later.
     pub(super) fn add(&mut self, node: NodeId, excuse: Excuse) {
         if excuse.cause == ExitCause::FailedLookup && !self.is_starting(node) {
             return;

@@ -1,9 +1,10 @@
 //! A fork server: starts a program once, and forks the processes of many nodes from it.
 //!
-//! Most programs start slowly: Python loads its modules for 50 ms, whereas fork(2) takes less than a millisecond. So the program is started
-//! once, as a template, and each node gets a fork of the template.
+//! Most programs start slowly: Python loads its modules for 50 ms, whereas fork(2) takes less than a
+//! millisecond. So the program is started once, as a template, and each node gets a fork of the template.
 //!
-//! Each start of each node has its own template, because ids and clocks differ between them and are read without a system call.
+//! Each start of each node has its own template, because ids and clocks differ between them and are read
+//! without a system call.
 
 use std::io;
 use std::path::PathBuf;
@@ -31,7 +32,8 @@ const MAX_IDLE_REQUESTS: u64 = 1_000;
 /// Maximum number of requested incarnations that are remembered, to detect repeated requests.
 const MAX_REMEMBERED_REQUESTS: usize = 10_000;
 
-/// Maximum number of times that a template is advanced past a call that opens a file descriptor. See `ForkTemplate::advance_past_open`.
+/// Maximum number of times that a template is advanced past a call that opens a file descriptor.
+/// See `ForkTemplate::advance_past_open`.
 const MAX_TEMPLATE_ADVANCES: usize = 8;
 
 /// A handle to the fork server. A single thread traces all templates, as ptrace requires.
@@ -46,8 +48,8 @@ pub(super) struct ForkedProcess {
     pub(super) keep_alive: KeepAlive,
 }
 
-/// A token that a template and its running forks share. When a template ends, its supervisor process also kills its forks, so the template
-/// must outlive them.
+/// A token that a template and its running forks share.
+/// When a template ends, its supervisor process also kills its forks, so the template must outlive them.
 pub(super) type KeepAlive = Arc<()>;
 
 impl ForkServer {
@@ -74,8 +76,8 @@ impl ForkServer {
     }
 }
 
-/// Key of a template: the node, its number of earlier starts, the seed if the startup draws random numbers, and the date. Processes with the same
-/// key start in the same way.
+/// Key of a template: the node, its number of earlier starts, the seed if the startup draws random numbers,
+/// and the date. Processes with the same key start in the same way.
 type TemplateKey = (NodeId, u32, Option<u64>, Date);
 
 struct CachedTemplate {
@@ -103,7 +105,8 @@ struct ForkServerState {
 }
 
 impl ForkServerState {
-    /// Forks a process for this incarnation. Returns `None` if the program cannot be forked, or is not worth forking yet.
+    /// Forks a process for this incarnation.
+    /// Returns `None` if the program cannot be forked, or is not worth forking yet.
     fn fork(&mut self, incarnation: Incarnation) -> Option<ForkedProcess> {
         let _pinned = PinnedCpu::pin();
         self.request_count += 1;
@@ -111,7 +114,8 @@ impl ForkServerState {
         let Incarnation { node, restart_count, seed, start_date, .. } = incarnation;
         let (shared_key, seed_key) =
             ((node, restart_count, None, start_date), (node, restart_count, Some(seed), start_date));
-        // A template starts more slowly than a plain process, and many tests of servers need only one long run.
+        // A template starts more slowly than a plain process, and many tests of servers need only one long
+        // run.
         if self.invocation.launch == Launch::WithSockets && self.requested_starts.insert(shared_key) {
             return None;
         }
@@ -126,13 +130,14 @@ impl ForkServerState {
                     fork_point,
                 )
             };
-            // Try to run past the seeding of Python's generators. If the startup draws from a generator, stop before the seeding.
+            // Try to run past the seeding of Python's generators.
+            // If the startup draws from a generator, stop before the seeding.
             let fork_point = ForkPoint::for_all_seeds(self.unstable_paths.clone(), self.started_at);
             let template = start(fork_point.past_python_seeding()).or_else(|| start(fork_point));
             self.add_template(shared_key, template);
         }
-        // If the shared template stopped at its first random number, each fork must do the rest of the startup itself. To save this work,
-        // a seed gets its own template at its second request.
+        // If the shared template stopped at its first random number, each fork must do the rest of the
+        // startup itself. To save this work, a seed gets its own template at its second request.
         if self.find_template(shared_key)?.template.fork_point.is_at_random_number()
             && !self.templates.contains_key(&seed_key)
             && self.was_requested_before(incarnation)
@@ -147,8 +152,8 @@ impl ForkServerState {
         self.find_template(key)?.fork(incarnation).ok()
     }
 
-    /// Removes a template if a file that it has read has changed. One change is common, such as a new report in the folder of a script.
-    /// After a second one, later templates stop before they read the file.
+    /// Removes a template if a file that it has read has changed. One change is common, such as a new report
+    /// in the folder of a script. After a second one, later templates stop before they read the file.
     fn retire_if_stale(&mut self, key: TemplateKey) {
         let Some(template) = self.find_template(key) else { return };
         let changed_paths = template.template.fork_point.list_changed_files();
@@ -185,7 +190,8 @@ impl ForkServerState {
         !self.requested_incarnations.insert(incarnation)
     }
 
-    /// Returns whether there is room for another template. If necessary, removes a template that has not been used for long.
+    /// Returns whether there is room for another template.
+    /// If necessary, removes a template that has not been used for long.
     fn try_make_room(&mut self) -> bool {
         if self.templates.len() < MAX_TEMPLATES {
             return true;
@@ -218,9 +224,11 @@ impl ForkTemplate {
         KeepAlive::strong_count(&self.keep_alive) > 1
     }
 
-    /// If this template is stopped at a call that opens a file descriptor, returns a new template that has run past the call.
+    /// If this template is stopped at a call that opens a file descriptor, returns a new template that has
+    /// run past the call.
     ///
-    /// Succeeds only if the descriptor is closed again before the next fork point, as happens when Python imports asyncio.
+    /// Succeeds only if the descriptor is closed again before the next fork point, as happens when Python
+    /// imports asyncio.
     fn advance_past_open(&mut self) -> Option<ForkTemplate> {
         let fork_point = self.template.fork_point.past_shared_file()?;
         let process = self.fork_and_trace(self.traced.tracer.incarnation())?;

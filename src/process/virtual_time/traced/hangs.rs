@@ -1,6 +1,7 @@
 //! Explains a node that has stopped answering by what its threads wait for.
 //!
-//! Idle threads wait too. A wait counts if no idle thread would make it, as for a mutex, or if it has begun after the node's last answer.
+//! Idle threads wait too. A wait counts if no idle thread would make it, as for a mutex, or if it has begun
+//! after the node's last answer.
 
 use rumormill_core::internal::{Hang, StackDump, Wait, describe_payload};
 use rumormill_linux::{Blocker, FIRST_CLIENT_HOST, Peer, Place, Runtime, Waiter, WaiterKind};
@@ -16,7 +17,8 @@ use crate::process::virtual_time::hung_requests::{Silence, may_have_been_refused
 use crate::process::virtual_time::run_state::RunState;
 use crate::workload::Entry;
 
-/// Minimum length of a wait that counts. It is also the time in which the threads of a new process become idle.
+/// Minimum length of a wait that counts.
+/// It is also the time in which the threads of a new process become idle.
 const MIN_WAIT: Span = Span::from_secs(1);
 
 /// Maximum number of places that are named for one wait.
@@ -89,7 +91,8 @@ impl TracedMachines {
 
     /// Returns the waits of a node that count, the most telling first, and the hosts that they wait for.
     ///
-    /// Goroutines do not tell since when they wait. If no idle one would wait like them, they get `hung_at`, the time of the first hung request.
+    /// Goroutines do not tell since when they wait.
+    /// If no idle one would wait like them, they get `hung_at`, the time of the first hung request.
     fn list_waits(
         &self,
         run: &RunState,
@@ -104,7 +107,8 @@ impl TracedMachines {
             let lasted = node_time.as_nanos().saturating_sub(waiter.since?);
             Some(Time::from_nanos(now.as_nanos().saturating_sub(lasted)))
         };
-        // An older wait looks like that of an idle thread, unless several others have since got stuck behind it.
+        // An older wait looks like that of an idle thread, unless several others have since got stuck behind
+        // it.
         let is_followed = |waiter: &Waiter| {
             let is_later =
                 |other: &&Waiter| other.futex == waiter.futex && find_start(other) >= Some(last_good);

@@ -1,7 +1,7 @@
 //! The faults that the tracer carries out: which of them apply to a step of a host, and which have hit.
 //!
-//! A fault is not looked at before it begins, so a reactive one acts like a planned one. Draws depend only on the
-//! seed, the host and the millisecond, so they stay the same when the shrinker removes other faults.
+//! A fault is not looked at before it begins, so a reactive one acts like a planned one. Draws depend only on
+//! the seed, the host and the millisecond, so they stay the same when the shrinker removes other faults.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -182,7 +182,8 @@ impl HostFaults {
         clocks
     }
 
-    /// Gives a process the faults for its next step. Of several faults of the disk or of look-ups, the first applies.
+    /// Gives a process the faults for its next step.
+    /// Of several faults of the disk or of look-ups, the first applies.
     pub(crate) fn begin_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) {
         self.excuses.expire(now);
         process.is_collecting = self.releases.contains(&now);
@@ -248,7 +249,8 @@ impl HostFaults {
         }
     }
 
-    /// Returns the part that a host has in a fault, if that is one of connections. Each end splits what it receives.
+    /// Returns the part that a host has in a fault, if that is one of connections.
+    /// Each end splits what it receives.
     fn to_connection_fault(&self, id: usize, host: Host, now: Time) -> Option<ConnectionFault> {
         let (effect, target) = match &self.periods[id].fault {
             FaultKind::Reset(target) => (ConnectionEffect::Reset(target.on), target),

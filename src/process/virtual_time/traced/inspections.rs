@@ -1,4 +1,5 @@
-//! Runs the command of an [`Inspection`]: in the shell of a server's node if that runs at its moment, and otherwise in a shell of its own.
+//! Runs the command of an [`Inspection`]: in the shell of a server's node if that runs at its moment, and
+//! otherwise in a shell of its own.
 //!
 //! Either shell is traced and confined like the node.
 
@@ -22,7 +23,8 @@ const LINE_MARK: &str = "rumormill-exec:";
 /// Begins the line with the exit status.
 const END_MARK: &str = "rumormill-exec-ended:";
 
-/// The `restart_count` of a shell of its own. It gives the shell other ids than the node's processes have had.
+/// The `restart_count` of a shell of its own.
+/// It gives the shell other ids than the node's processes have had.
 const RESTART_COUNT: u32 = 1_023;
 
 /// Virtual time that a sync takes in a shell of its own.

@@ -1,4 +1,5 @@
-//! The traced processes of one run, with what they share and what outlives them: disks, open connections, caveats and gaps.
+//! The traced processes of one run, with what they share and what outlives them: disks, open connections,
+//! caveats and gaps.
 
 use std::io;
 use std::sync::atomic::Ordering;
@@ -201,7 +202,8 @@ impl TracedMachines {
         add_new(&mut self.gaps, node, process.tracer.take_gaps());
     }
 
-    /// Tells the simulator what the processes of this node have done to its disk. The node gets a tick at the end of each sync.
+    /// Tells the simulator what the processes of this node have done to its disk.
+    /// The node gets a tick at the end of each sync.
     pub(crate) fn report_disk_use(&self, ctx: &mut NodeContext<'_>) {
         let Some(disks) = &self.disks else { return };
         for operation in
@@ -247,7 +249,8 @@ impl Machines for TracedMachines {
         };
         let host = Host::of_node(me);
         let mut clocks = run.read_clocks(me, log.now);
-        // A template may have run part of the start, and a fork must act like a new process. Programs with disks have none.
+        // A template may have run part of the start, and a fork must act like a new process.
+        // Programs with disks have none.
         if run.boot_time.is_some() {
             clocks = self.faults.apply_steps(host, log.now, clocks);
             if self.disks.is_some() {

@@ -1,4 +1,5 @@
-//! What all runs of a traced program share. A first process, the probe, shows how later ones can be started or forked.
+//! What all runs of a traced program share.
+//! A first process, the probe, shows how later ones can be started or forked.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -26,7 +27,8 @@ use crate::sim::Setup;
 pub(crate) struct TracedPool {
     /// How the first process of each node is started.
     pub(crate) invocation: Invocation,
-    /// The probe, until [`prepare`](Launcher::prepare) has examined it. It stays if new processes copy its command line.
+    /// The probe, until [`prepare`](Launcher::prepare) has examined it.
+    /// It stays if new processes copy its command line.
     probe: Mutex<Option<TracedProcess>>,
     /// The server that forks processes from templates. `None` if the program cannot be forked.
     pub(super) fork_server: Option<ForkServer>,
@@ -59,7 +61,8 @@ pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
             runs_python: pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python")),
             is_restricted: AtomicBool::new(false),
             // This may end the process, so it comes after all that examines it.
-            // With disks a template could not be shared, because the working directory is on the disk of one run.
+            // With disks a template could not be shared, because the working directory is on the disk of one
+            // run.
             probe: Mutex::new(disks.is_none().then_some(process)),
         }),
     })
@@ -74,8 +77,9 @@ impl TracedPool {
 impl Launcher for TracedPool {
     fn prepare(&mut self, system: &System) {
         let Some(probe) = lock(&self.probe).take() else { return };
-        // Wrapper scripts are slow. If the probe has started children but only one process is left, assume that a wrapper has launched the
-        // real program. Later processes then copy the command line of that process, and skip the wrapper.
+        // Wrapper scripts are slow. If the probe has started children but only one process is left, assume
+        // that a wrapper has launched the real program. Later processes then copy the command line of that
+        // process, and skip the wrapper.
         if let [pid] = probe.tracer.pids()[..]
             && self.invocation.launch == Launch::Plain
             && probe.tracer.has_started_children()

@@ -1,8 +1,9 @@
 //! Checks whether a program may speak the lockstep protocol, without sending it anything.
 //!
-//! The `init` message of that protocol has fields that Maelstrom's `init` does not have, and some programs reject unknown fields. A program
-//! that speaks the protocol compares messages with the word `lockstep`, so the word is in its memory by the time the program waits for its
-//! first line. Only such programs are sent the extended `init`.
+//! The `init` message of that protocol has fields that Maelstrom's `init` does not have, and some programs
+//! reject unknown fields. A program that speaks the protocol compares messages with the word `lockstep`, so
+//! the word is in its memory by the time the program waits for its first line. Only such programs are sent
+//! the extended `init`.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -25,14 +26,15 @@ pub(super) fn may_speak_lockstep(pids: &[i32]) -> bool {
     pids.iter().any(|pid| memory_contains(*pid, LOCKSTEP_WORD).unwrap_or(true))
 }
 
-/// Returns whether the executable of a process contains RDRAND or RDSEED. Large executables are skipped, because language runtimes contain
-/// these instructions without using them.
+/// Returns whether the executable of a process contains RDRAND or RDSEED.
+/// Large executables are skipped, because language runtimes contain these instructions without using them.
 pub(super) fn has_rdrand(pid: i32) -> bool {
     const MAX_EXECUTABLE_BYTES: u64 = 8 << 20;
     let path = format!("/proc/{pid}/exe");
     let is_small = std::fs::metadata(&path).is_ok_and(|metadata| metadata.len() <= MAX_EXECUTABLE_BYTES);
     let code = if is_small { std::fs::read(path).unwrap_or_default() } else { Vec::new() };
-    // The opcode (0F C7 Fx) also occurs by chance. Real uses test the carry flag next, with JC, JNC, CMOVC, CMOVNC or SETC.
+    // The opcode (0F C7 Fx) also occurs by chance.
+    // Real uses test the carry flag next, with JC, JNC, CMOVC, CMOVNC or SETC.
     let uses_carry = |bytes: &[u8]| matches!(bytes, [0x0f, 0x42 | 0x43 | 0x92]);
     let tests_carry = |next_code: &[u8]| {
         matches!(next_code, [0x72 | 0x73, ..]) || next_code.windows(2).take(16).any(uses_carry)
@@ -41,7 +43,8 @@ pub(super) fn has_rdrand(pid: i32) -> bool {
         .any(|offset| matches!(&code[offset + 2..], [0xf0..=0xff, next_code @ ..] if tests_carry(next_code)))
 }
 
-/// Returns whether the memory of a process contains a word in UTF-8 or UTF-16, or `None` if the memory cannot be read.
+/// Returns whether the memory of a process contains a word in UTF-8 or UTF-16, or `None` if the memory cannot
+/// be read.
 fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
     let mappings = read_mappings(pid).ok()?;
     let memory = File::open(format!("/proc/{pid}/mem")).ok()?;
@@ -51,7 +54,8 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
     let mut chunk = vec![0; CHUNK_BYTES + 2 * word.len()];
     for Mapping { start, end, permissions, is_file_backed, name } in mappings {
         let is_too_large = end - start > MAX_MAPPING_BYTES.min(remaining_bytes);
-        // Skip the stack: it holds the arguments and environment variables, and a path there may contain the word by accident.
+        // Skip the stack: it holds the arguments and environment variables, and a path there may contain the
+        // word by accident.
         if !permissions.starts_with('r') || name == "[stack]" || is_too_large {
             continue;
         }
@@ -73,7 +77,8 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
     Some(false)
 }
 
-/// Returns whether no page in this range of anonymous memory is present or swapped. `pagemap` is /proc/PID/pagemap.
+/// Returns whether no page in this range of anonymous memory is present or swapped.
+/// `pagemap` is /proc/PID/pagemap.
 fn is_unused(pagemap: &File, start: u64, length: usize) -> bool {
     /// The "present" and "swapped" bits of a pagemap entry.
     const ALLOCATED: u64 = 3 << 62;

@@ -1,7 +1,7 @@
 //! Draws which system calls of a node stall, from the `stall` faults of a run. This module knows no threads.
 //!
-//! Draws depend only on the seed, the node and the millisecond. So they stay where they are when the shrinker removes earlier requests,
-//! or narrows a fault.
+//! Draws depend only on the seed, the node and the millisecond.
+//! So they stay where they are when the shrinker removes earlier requests, or narrows a fault.
 
 use std::ops::Range;
 
@@ -48,7 +48,8 @@ impl NodeStalls {
         NodeStalls { key, periods, begun_count: 0, active: Vec::new() }
     }
 
-    /// Returns how threads stall now, if at all. Of several faults the newest applies. `now` must not decrease.
+    /// Returns how threads stall now, if at all. Of several faults the newest applies.
+    /// `now` must not decrease.
     pub(crate) fn pace_at(&mut self, now: Time) -> Option<StallPace> {
         while let Some(period) = self.periods.get(self.begun_count).filter(|period| period.time.start <= now)
         {

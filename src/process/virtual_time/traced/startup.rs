@@ -1,4 +1,5 @@
-//! Startup of a traced process, from its first instruction until it reads its first line. After that the process can take part in a run.
+//! Startup of a traced process, from its first instruction until it reads its first line.
+//! After that the process can take part in a run.
 
 use std::io;
 use std::sync::Arc;
@@ -30,7 +31,8 @@ use crate::scenario::Date;
 /// Real time between two checks whether a process has finished starting.
 const POLL_INTERVAL: Duration = Duration::from_micros(250);
 
-/// Maximum number of sleeps that are skipped during startup. After that, the program gets its first line even if it is not reading yet.
+/// Maximum number of sleeps that are skipped during startup.
+/// After that, the program gets its first line even if it is not reading yet.
 const MAX_STARTUP_SLEEPS: u32 = 1_000;
 
 /// Environment variables that adapt language runtimes to tracing, where only one thread runs at a time.
@@ -80,7 +82,8 @@ pub(crate) struct Invocation {
 pub(super) enum Launch {
     /// With the program's own command line.
     Plain,
-    /// With the executable, arguments and environment of the running process with this pid, to skip a slow launcher script.
+    /// With the executable, arguments and environment of the running process with this pid, to skip a slow
+    /// launcher script.
     SameAs(i32),
     /// With simulated sockets.
     WithSockets,
@@ -122,7 +125,8 @@ impl Invocation {
         }
     }
 
-    /// Wraps the program so that its process stops before exec. A tracer can then attach before the program reads the clock.
+    /// Wraps the program so that its process stops before exec.
+    /// A tracer can then attach before the program reads the clock.
     fn to_held_program(&self, disk: Option<&Mount>) -> Program {
         let mut args = vec!["guard".to_owned(), "--held".to_owned()];
         match self.launch {
@@ -160,8 +164,8 @@ impl TracedProcess {
         Ok(process)
     }
 
-    /// Starts the program, with the disk of its node if there are `disks`. The process sees virtual time from its first instruction on.
-    /// All later calls must come from the same thread, as ptrace requires.
+    /// Starts the program, with the disk of its node if there are `disks`. The process sees virtual time from
+    /// its first instruction on. All later calls must come from the same thread, as ptrace requires.
     ///
     /// # Errors
     /// If the program cannot be started or traced, or the disk cannot be created.
@@ -266,7 +270,8 @@ impl TracedProcess {
         })
     }
 
-    /// Makes the process part of a run whose nodes share `host`. A restarted node sees the current date already while it starts.
+    /// Makes the process part of a run whose nodes share `host`.
+    /// A restarted node sees the current date already while it starts.
     pub(crate) fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
         self.tracer.share_host(host);
         self.tracer.align_uptime(clocks.monotonic);
@@ -277,7 +282,8 @@ impl TracedProcess {
         }
     }
 
-    /// Runs the program until it waits for input or sends a packet. Sleeps are skipped, and virtual time is then reset to 0.
+    /// Runs the program until it waits for input or sends a packet.
+    /// Sleeps are skipped, and virtual time is then reset to 0.
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
@@ -297,8 +303,8 @@ impl TracedProcess {
         Ok(())
     }
 
-    /// Runs the program from the node's current time until it first waits. No sleep is skipped, so a crash can hit the recovery from an
-    /// earlier one, and no file is from the future.
+    /// Runs the program from the node's current time until it first waits. No sleep is skipped, so a crash
+    /// can hit the recovery from an earlier one, and no file is from the future.
     ///
     /// # Errors
     /// If the program ends, or computes for too long.

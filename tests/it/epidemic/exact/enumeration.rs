@@ -35,7 +35,8 @@ pub(super) fn enumerate(setting: &Setting, rounds: u32) -> Enumerated {
     for _ in 0..rounds {
         let mut next = Clusters::new();
         for (cluster, p) in &clusters {
-            // Which node is informed by which, after the first node's turn, the second node's turn, and so on.
+            // Which node is informed by which, after the first node's turn, the second node's turn, and so
+            // on.
             let mut informed_by = BTreeMap::from([(vec![None; nodes], 1.0)]);
             for node in 0..nodes {
                 informed_by = turn(setting, cluster, node, informed_by, &mut seen.sent, *p);

@@ -1,4 +1,5 @@
-//! Rules for dependencies, checked with the metadata of cargo: licences, versions and the required Rust version.
+//! Rules for dependencies, checked with the metadata of cargo: licences, versions and the required Rust
+//! version.
 
 use std::collections::BTreeMap;
 use std::process::Command;

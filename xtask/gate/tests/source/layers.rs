@@ -36,7 +36,8 @@ fn within_package(file: &str) -> &str {
     ["src/", "core/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
 }
 
-/// Returns the part to which a file belongs. `sim` names a file and its folder, `protocol/mod.rs` only a file. The longest name wins.
+/// Returns the part to which a file belongs.
+/// `sim` names a file and its folder, `protocol/mod.rs` only a file. The longest name wins.
 fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
     let path = within_package(file);
     let holds = |name: &str| {
@@ -47,8 +48,8 @@ fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
     nearest.unwrap_or_else(|| panic!("{file} is in no layer: add it to the table of ARCHITECTURE.md")).1
 }
 
-/// Returns a line for each path that breaks the rule, or cannot be resolved. Each `lib.rs` only re-exports, and is in no layer.
-/// Only paths between files in `folder` count.
+/// Returns a line for each path that breaks the rule, or cannot be resolved.
+/// Each `lib.rs` only re-exports, and is in no layer. Only paths between files in `folder` count.
 fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
     for mention in &library.mentions {

@@ -1,6 +1,7 @@
 //! The names that each module defines or imports, and what a path leads to.
 //!
-//! All features and platforms count at once, and tests do not count. An import inside a function counts for its whole module.
+//! All features and platforms count at once, and tests do not count.
+//! An import inside a function counts for its whole module.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,8 @@ pub(crate) struct Library {
     pub(crate) items: Vec<Item>,
     /// The names in each module, by its full path, such as `rumormill_core::node`.
     pub(crate) scopes: BTreeMap<String, Vec<Binding>>,
-    /// For a module that re-exports all of another module, the full path of that module. No other glob import is resolved.
+    /// For a module that re-exports all of another module, the full path of that module.
+    /// No other glob import is resolved.
     pub(crate) globs: BTreeMap<String, String>,
     /// Every path in the code: imports, types, expressions and macros.
     pub(crate) mentions: Vec<Mention>,
@@ -78,7 +80,8 @@ pub(crate) enum Target {
 }
 
 impl Library {
-    /// Returns what a path means in a module: nothing if it cannot be resolved, and several items if they share the name.
+    /// Returns what a path means in a module: nothing if it cannot be resolved, and several items if they
+    /// share the name.
     pub(crate) fn resolve(&self, module: &str, path: &[String]) -> Vec<Target> {
         let (first, rest) = path.split_first().unwrap();
         let start = match first.as_str() {
@@ -107,7 +110,8 @@ impl Library {
         self.names(module).any(|(_, binding)| binding.name == name)
     }
 
-    /// Returns the names in a module, each with the module that binds it. A glob import adds the public names that are not shadowed.
+    /// Returns the names in a module, each with the module that binds it.
+    /// A glob import adds the public names that are not shadowed.
     pub(crate) fn names<'a>(&'a self, module: &'a str) -> impl Iterator<Item = (&'a str, &'a Binding)> {
         let own = &self.scopes[module];
         let imported = self.globs.get(module).into_iter().flat_map(|other| {

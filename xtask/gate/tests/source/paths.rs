@@ -1,4 +1,5 @@
-//! Finds the paths in tokens. Unlike a visitor of the syntax tree, this also sees those in macros and attributes.
+//! Finds the paths in tokens.
+//! Unlike a visitor of the syntax tree, this also sees those in macros and attributes.
 
 use proc_macro2::{TokenStream, TokenTree};
 use syn::UseTree;

@@ -3,7 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use proc_macro2::{TokenStream, TokenTree};
+
 use crate::root;
+
+/// Maximum width of a comment, in columns. It is that of the code.
+const MAX_WIDTH: usize = 110;
 
 /// Returns the paths of the files in a folder of the repository, and in its subfolders.
 pub(crate) fn list_files(folder: &str) -> Vec<String> {
@@ -27,7 +32,8 @@ pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
     list_files(folder).into_iter().map(|file| (file.clone(), crate::read(&file).unwrap())).collect()
 }
 
-/// Returns the sources of the library: those of the package for users, and those of `core`, `linux` and `node`.
+/// Returns the sources of the library: those of the package for users, and those of `core`, `linux` and
+/// `node`.
 pub(crate) fn library() -> BTreeMap<String, String> {
     [sources("src"), sources("core/src"), sources("linux/src"), sources("node/src")]
         .into_iter()
@@ -93,5 +99,79 @@ fn no_payload_field_has_a_name_of_the_envelope() {
                 "{file}: {word}"
             );
         }
+    }
+}
+
+/// Returns the literals in code that have several lines.
+fn list_long_literals(code: TokenStream) -> Vec<String> {
+    let mut literals = Vec::new();
+    for token in code {
+        match token {
+            TokenTree::Group(group) => literals.extend(list_long_literals(group.stream())),
+            TokenTree::Literal(literal) => literals.push(literal.to_string()),
+            TokenTree::Ident(_) | TokenTree::Punct(_) => {}
+        }
+    }
+    literals.retain(|literal| literal.contains('\n'));
+    literals
+}
+
+/// Returns whether a line of a comment has a space at which it could end. Tables, headings, indented code,
+/// definitions of links, aligned columns and code spans stay on one line.
+fn can_be_wrapped(text: &str) -> bool {
+    let prose = Vec::from_iter(text.trim().split('`').step_by(2)).join("x");
+    let is_link = prose.starts_with('[') && prose.contains("]: ");
+    let is_verbatim = prose.starts_with(['|', '#']) || text.starts_with("     ") || prose.contains("  ");
+    !is_link && !is_verbatim && prose.trim_start_matches(['-', '*', ' ']).contains(' ')
+}
+
+/// Returns the lines of comments that are too wide, outside blocks of code.
+fn list_wide_comments(source: &str) -> Vec<&str> {
+    let mut wide = Vec::new();
+    let mut is_in_block = false;
+    for line in source.lines() {
+        let Some(text) = line.trim_start().strip_prefix("//") else {
+            is_in_block = false;
+            continue;
+        };
+        let text = text.trim_start_matches(['/', '!']);
+        if text.trim_start().starts_with("```") {
+            is_in_block = !is_in_block;
+        } else if !is_in_block && line.chars().count() > MAX_WIDTH && can_be_wrapped(text) {
+            wide.push(line);
+        }
+    }
+
+    if !wide.is_empty() {
+        let literals = list_long_literals(source.parse().unwrap());
+        wide.retain(|line| !literals.iter().any(|literal| literal.contains(line)));
+    }
+    wide
+}
+
+#[test]
+fn comments_are_no_wider_than_code() {
+    let folders = "src core linux node protocols tests benches examples template xtask".split(' ');
+    let mut wide = Vec::new();
+    for file in folders.flat_map(list_files) {
+        if file.ends_with(".rs") && !file.starts_with("tests/released/") {
+            let source = crate::read(&file).unwrap();
+            wide.extend(list_wide_comments(&source).iter().map(|line| format!("{file}: {}", line.trim())));
+        }
+    }
+    assert!(wide.is_empty(), "wrap these comments at {MAX_WIDTH} columns:\n{}", wide.join("\n"));
+}
+
+#[test]
+fn only_prose_in_comments_must_be_wrapped() {
+    let words = "word ".repeat(MAX_WIDTH / 4);
+    for (source, count) in [
+        (format!("/// {words}"), 1),
+        (format!("//! ```\n//! {words}\n//! ```\n//! - {words}"), 1),
+        (format!("// | {words}|"), 0),
+        (format!("// `{words}`"), 0),
+        (format!("const TEXT: &str = \"\n// {words}\n\";"), 0),
+    ] {
+        assert_eq!(list_wide_comments(&source).len(), count, "{source}");
     }
 }

@@ -1,4 +1,5 @@
-//! No code of the library decides by a text that is written for people, so rewording a message changes no verdict and no exit code.
+//! No code of the library decides by a text that is written for people, so rewording a message changes no
+//! verdict and no exit code.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +38,8 @@ fn literals(line: &str) -> Vec<(&str, &str, &str)> {
         .collect()
 }
 
-/// Returns the words and phrases by which the code decides something, and the kinds of problems that bypass their enums.
+/// Returns the words and phrases by which the code decides something, and the kinds of problems that bypass
+/// their enums.
 fn deciding_literals(code: &str) -> Vec<&str> {
     let mut found = Vec::new();
     for line in code.lines().filter(|line| !line.trim_start().starts_with("//")) {

@@ -1,4 +1,5 @@
-//! The liars of the tests: nodes with one deliberate mistake each. Their workloads draw the requests of the clients from the seed.
+//! The liars of the tests: nodes with one deliberate mistake each.
+//! Their workloads draw the requests of the clients from the seed.
 
 use rumormill::explore::{Bounds, Kind};
 use rumormill::node::Node;
@@ -14,7 +15,8 @@ use crate::liars::{
     broadcast, counter, counter_retries, counter_service, echo_ids, g_set, kafka, lin_kv, txn,
 };
 
-/// A mistake: its number, its description, and why an exploration with three nodes does not find it (empty if it does).
+/// A mistake: its number, its description, and why an exploration with three nodes does not find it (empty if
+/// it does).
 type Lie = (u8, &'static str, &'static str);
 
 const SHOWN: &str = "";

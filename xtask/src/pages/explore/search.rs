@@ -46,7 +46,8 @@ pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds, scal
     found
 }
 
-/// Returns the minimum number of deviations that break the protocol, and the number of runs until the first such failure.
+/// Returns the minimum number of deviations that break the protocol, and the number of runs until the first
+/// such failure.
 pub(crate) fn first(found: &ExploreResults) -> Option<(u32, u64)> {
     let (fewest, sort) = found.fewest(Class::Broken)?;
     let before: u64 = found.0.range(..fewest).map(|(_, level)| level.runs).sum();

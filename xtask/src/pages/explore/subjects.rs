@@ -1,4 +1,5 @@
-//! The scenarios to explore: the built-in protocols as they are, without retransmission, and without one of their safeguards.
+//! The scenarios to explore: the built-in protocols as they are, without retransmission, and without one of
+//! their safeguards.
 
 use rumormill::explore::{Bounds, Kind};
 use rumormill::protocol::counter::{GCounter, PnCounter};

@@ -1,6 +1,7 @@
 //! What the page is made of: which protocols with which knobs, on how many nodes, and what a run comes to.
 //!
-//! It knows no page and no plot. A run is that of the fidelity page: rate 100, 20 s, 100 ms from node to node.
+//! It knows no page and no plot.
+//! A run is that of the fidelity page: rate 100, 20 s, 100 ms from node to node.
 
 use rumormill::protocol::all;
 use rumormill::run::{Summary, read};

@@ -107,7 +107,8 @@ fn names(drawing: &mut Drawing, top: u32, mut names: Vec<(u32, u32, String)>) {
     }
 }
 
-/// The protocol that sends the fewest messages at a median of at most a second, if it is the same one in all sizes.
+/// The protocol that sends the fewest messages at a median of at most a second, if it is the same one in all
+/// sizes.
 fn answer(records: &[Record]) -> String {
     let best = SIZES.map(|size| {
         let quick = records

@@ -122,7 +122,8 @@ impl Record {
         }
     }
 
-    /// Returns whether the table and the plot can show this record: the profile `maelstrom`, without a partition.
+    /// Returns whether the table and the plot can show this record: the profile `maelstrom`, without a
+    /// partition.
     pub fn is_shown_for(&self, nodes: u32) -> bool {
         let Experiment { size, profile, network, .. } = self.experiment;
         size.nodes == nodes && profile == Profile::Maelstrom && network == Network::Whole

@@ -53,7 +53,8 @@ fn compare(
     Comparison { figure: figure.to_owned(), published, tolerance: published * percent / 100.0, samples }
 }
 
-/// Compares a count of rare events in one published run. The tolerance is two standard deviations of a Poisson distribution.
+/// Compares a count of rare events in one published run.
+/// The tolerance is two standard deviations of a Poisson distribution.
 fn compare_rare(figure: &str, published: f64, runs: &[Run], count: impl Fn(&Counts) -> u64) -> Comparison {
     compare(figure, published, 200.0 / published.sqrt(), runs, |run| count(&run.counts) as f64)
 }
@@ -173,7 +174,8 @@ pub struct Values {
     pub size: Option<&'static str>,
 }
 
-/// Runs a scenario, given without its name, seed and workload, with each seed from 0 on. Each seed has its own graph.
+/// Runs a scenario, given without its name, seed and workload, with each seed from 0 on.
+/// Each seed has its own graph.
 pub fn simulate(scenario: &Value, values: &Values, seeds: u64) -> Vec<Run> {
     let Values { count, interval_secs, size } = *values;
     let mut scenario = scenario.clone();
@@ -204,7 +206,8 @@ fn dials(peers: u32) -> Value {
     json!({ "random": { "outbound": peers, "inbound": 125 } })
 }
 
-/// github.com/vyzo/gerbil-simsub: 100 nodes and 10 values, with version 1.0 and with version 1.1 of the protocol.
+/// github.com/vyzo/gerbil-simsub: 100 nodes and 10 values, with version 1.0 and with version 1.1 of the
+/// protocol.
 pub fn simsub(seeds: u64) -> Vec<Comparison> {
     let run = |flood_publish: bool, gossip_factor: f64| {
         let scenario = json!({
@@ -244,7 +247,8 @@ pub fn simsub(seeds: u64) -> Vec<Comparison> {
     comparisons
 }
 
-/// The sizes of Waku's experiment, each with the published first, mean, 95 % and last delay in ms, and the tolerance in percent.
+/// The sizes of Waku's experiment, each with the published first, mean, 95 % and last delay in ms, and the
+/// tolerance in percent.
 pub const WAKU_SIZES: [(&str, [f64; 4], f64); 3] = [
     ("10kB", [263.0, 508.0, 627.0, 673.0], 5.0),
     ("100kB", [282.0, 829.0, 1_030.0, 1_413.0], 8.0),
@@ -283,7 +287,8 @@ pub fn waku(
         .collect()
 }
 
-/// vac.dev, "Scaling libp2p GossipSub" (2025) and "IDONTWANT Message Performance Impact" (2024): nodes with five different bandwidths.
+/// vac.dev, "Scaling libp2p GossipSub" (2025) and "IDONTWANT Message Performance Impact" (2024): nodes with
+/// five different bandwidths.
 pub fn vac(seeds: u64, scale: Scale) -> Vec<Comparison> {
     /// The values that warm up the connections there, and count in no delay.
     const WARM_UP: usize = 2;
@@ -331,7 +336,8 @@ pub fn vac(seeds: u64, scale: Scale) -> Vec<Comparison> {
     comparisons
 }
 
-/// github.com/whiteblock/gossipsub-testing, phase 2: the hops of series 2b to 2d and the delays of series 5, among 95 nodes.
+/// github.com/whiteblock/gossipsub-testing, phase 2: the hops of series 2b to 2d and the delays of series 5,
+/// among 95 nodes.
 pub fn whiteblock(seeds: u64) -> Vec<Comparison> {
     let run = |peers, latency: &str| {
         let scenario = json!({ "nodes": 95, "topology": dials(peers), "protocol": { "gossipsub": {} }, "network": { "latency": latency } });

@@ -1,9 +1,11 @@
-//! The scenario behind "The φ accrual detector" in docs/measurements/failure-detectors.md. A test repeats it with fewer runs.
+//! The scenario behind "The φ accrual detector" in docs/measurements/failure-detectors.md.
+//! A test repeats it with fewer runs.
 
 use rumormill::rng::Key;
 
-/// Returns a scenario with two nodes, which send each other a heartbeat each second. The intervals between the arrivals are nearly normally
-/// distributed, with a deviation of 200 ms. With `fails`, one node fails after about a minute.
+/// Returns a scenario with two nodes, which send each other a heartbeat each second. The intervals between
+/// the arrivals are nearly normally distributed, with a deviation of 200 ms. With `fails`, one node fails
+/// after about a minute.
 pub fn two_nodes(phi: u32, secs: u32, fails: bool, seed: u64) -> String {
     let failure = Key::new(seed, "failure").stream().below(1_000);
     let fault = match fails {

@@ -1,11 +1,12 @@
-//! The scenario behind "After many nodes have failed at once" in docs/measurements/overlays.md. A test repeats it with fewer nodes.
+//! The scenario behind "After many nodes have failed at once" in docs/measurements/overlays.md.
+//! A test repeats it with fewer nodes.
 
 use std::fmt::Write as _;
 
 use crate::pages::seeded_runs::shuffled;
 
-/// Returns a scenario in which random nodes fail permanently, `percent` of all. From `wait` seconds after that on, random live nodes send 20
-/// values over Plumtree and HyParView.
+/// Returns a scenario in which random nodes fail permanently, `percent` of all.
+/// From `wait` seconds after that on, random live nodes send 20 values over Plumtree and HyParView.
 pub fn after_failures(nodes: u32, percent: u32, wait: u32, seed: u64) -> String {
     /// When the nodes fail, in seconds. Before that the overlay forms.
     const FAILURE: u32 = 20;

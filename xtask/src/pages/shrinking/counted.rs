@@ -1,4 +1,5 @@
-//! A protocol that counts its runs and their events, so that the measurement does not rely on the shrinker's own books.
+//! A protocol that counts its runs and their events, so that the measurement does not rely on the shrinker's
+//! own books.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -1,4 +1,5 @@
-//! The 30 failures: faulty nodes of the tests, built-in protocols without their repairs, bugs in Raft, and programs in Python.
+//! The 30 failures: faulty nodes of the tests, built-in protocols without their repairs, bugs in Raft, and
+//! programs in Python.
 
 use rumormill::process::{Guard, Logs, Program, ProgramPool, Wire};
 use rumormill::protocol::all;
@@ -140,7 +141,8 @@ fn raft(bug: Bug, mistake: &str) -> Failure {
     Failure { name: format!("Raft: {mistake}"), protocol: of::<Raft>(), text: scenario.to_string() }
 }
 
-/// Returns a program in place of the built-in `protocol`. `scenario` lacks the keys that `test --bin` fills in.
+/// Returns a program in place of the built-in `protocol`.
+/// `scenario` lacks the keys that `test --bin` fills in.
 fn program(file: &str, arguments: &[&str], protocol: &str, mut scenario: Value) -> Failure {
     let path = crate::root().join(file);
     let name = format!("`{}`", path.file_name().unwrap_or_default().display());

@@ -1,5 +1,5 @@
-//! What each fault has done: the step that it has hit, what it has destroyed or delayed, and what its node then
-//! read and did.
+//! What each fault has done: the step that it has hit, what it has destroyed or delayed, and what its node
+//! then read and did.
 //!
 //! All of this comes from the events of the failing run, so it also works for random faults and for traces.
 
@@ -125,7 +125,8 @@ impl<'r, 'a> Impact<'r, 'a> {
             .concat()
     }
 
-    /// Returns what the node first logs, gets and sends after the fault. For a pause of clients, that is their node.
+    /// Returns what the node first logs, gets and sends after the fault.
+    /// For a pause of clients, that is their node.
     pub(super) fn list_reactions(&self) -> List<'a> {
         let Some(end) = self.end else { return Vec::new() };
         let is_recovered = |node: NodeId| match self.target {
@@ -140,7 +141,8 @@ impl<'r, 'a> Impact<'r, 'a> {
         ways.into_iter().map(|way| way[0]).collect()
     }
 
-    /// Returns whether a candidate is a message with a wanted copy. `is_wanted` also gets the copy's position.
+    /// Returns whether a candidate is a message with a wanted copy.
+    /// `is_wanted` also gets the copy's position.
     fn has_copy(&self, candidate: &Candidate, is_wanted: impl Fn(Envelope, Fate, usize) -> bool) -> bool {
         candidate.series().iter().any(|copy| match self.rules.analysis.entries[copy.position].event {
             Event::Message(envelope, fate) => is_wanted(envelope, fate, copy.position),

@@ -2,9 +2,10 @@
 
 use super::*;
 
-/// Judges a run in which everything goes wrong, each kind of problem a different number of times. Values 1 and 11 are stale, 12 and
-/// 13 are stable at once, 5 to 9 are never read, 2 is forgiven, and 3, 4 and 10 are missing at some nodes. The last read lacks 2
-/// and 4, so Maelstrom finds these. Two nodes show 4 twice, 99 is invented, and n3 does not answer.
+/// Judges a run in which everything goes wrong, each kind of problem a different number of times. Values 1
+/// and 11 are stale, 12 and 13 are stable at once, 5 to 9 are never read, 2 is forgiven, and 3, 4 and 10 are
+/// missing at some nodes. The last read lacks 2 and 4, so Maelstrom finds these. Two nodes show 4 twice, 99
+/// is invented, and n3 does not answer.
 fn judge_faulty_run() -> Judged<Figures> {
     let text = "10ms add 1 n0 ok 12ms
                 10ms has 1 n0
@@ -147,8 +148,8 @@ fn figures_use_maelstroms_format() {
     assert_lines(&expected, figures.iter().map(|(name, figure)| format!("{name} {figure}")));
 }
 
-/// Creates a thousand values that are stable after 0, 1, 2, ... ms, and four values that reach 200 nodes one after another: the first
-/// value reaches the next node every millisecond, the others every 2, 3 and 4 ms.
+/// Creates a thousand values that are stable after 0, 1, 2, ... ms, and four values that reach 200 nodes one
+/// after another: the first value reaches the next node every millisecond, the others every 2, 3 and 4 ms.
 #[test]
 fn each_quantile_and_share_has_the_right_name() {
     let stable = (0..1_000).map(|number| (Value::from(number), number as u64)).collect();

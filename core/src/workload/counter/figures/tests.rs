@@ -25,8 +25,8 @@ fn history(story: &SetStory) -> Vec<Entry<Request, Response>> {
     )
 }
 
-/// Returns the ledger of a story. The first node that has a number got it from a client and counts it in the slot of its current disk. All other
-/// nodes learn it from there.
+/// Returns the ledger of a story. The first node that has a number got it from a client and counts it in the
+/// slot of its current disk. All other nodes learn it from there.
 fn collect_events(members: &Members, story: &SetStory) -> Ledger {
     let mut ledger = PnCounter::witness(members);
     let mut accepted: BTreeMap<i64, (Slot, u64)> = BTreeMap::new();
@@ -341,8 +341,8 @@ fn only_unreplicated_adds_are_forgiven() {
     assert_eq!(metric(2, &story(0), "unacceptable"), Metric::Count(2));
 }
 
-/// Judges a run in which n0 acknowledges 3 and then 4, other nodes learn of them, and n0 loses its disk. The final reads show
-/// neither.
+/// Judges a run in which n0 acknowledges 3 and then 4, other nodes learn of them, and n0 loses its disk.
+/// The final reads show neither.
 fn judge_two_missing_adds(events: &str) -> String {
     let story = format!(
         "10ms add 3 n0 ok 12ms

@@ -1,4 +1,5 @@
-//! Compares the judge with a simple reference checker, on small random histories of correct and of faulty logs.
+//! Compares the judge with a simple reference checker, on small random histories of correct and of faulty
+//! logs.
 
 use super::*;
 use crate::base::rng::Stream;
@@ -35,7 +36,8 @@ const FAULTS: [LogFault; 7] = [
     LogFault::CommitsMore,
 ];
 
-/// Creates the history of two clients of a log with two keys on one node, and of a final poll of all messages.
+/// Creates the history of two clients of a log with two keys on one node, and of a final poll of all
+/// messages.
 fn random_history(stream: &mut Stream) -> History {
     let fault = (stream.below(2) == 0).then(|| FAULTS[stream.below(FAULTS.len() as u64) as usize]);
     let mut logs: BTreeMap<String, Entries> = BTreeMap::new();
@@ -119,7 +121,8 @@ fn random_history(stream: &mut Stream) -> History {
     history
 }
 
-/// Returns whether one log for each key explains all responses. Operations follow each other, and the last one polls all messages.
+/// Returns whether one log for each key explains all responses.
+/// Operations follow each other, and the last one polls all messages.
 fn is_correct(history: &History) -> bool {
     let mut logs: BTreeMap<&str, Vec<(i64, &Value)>> = BTreeMap::new();
     for entry in history {

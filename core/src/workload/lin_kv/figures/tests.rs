@@ -12,9 +12,9 @@ fn value(text: &str) -> Value {
     Value::parse(text).unwrap()
 }
 
-/// Parses a history with one operation per line: "10ms 12ms n0 write 1". Other operations are "read 1", "cas 1 2", and "gone" for a
-/// read whose key does not exist. "?" at the end means that no response arrived, and "!" that the node rejected the request. The
-/// key is 7 unless the line starts with another one.
+/// Parses a history with one operation per line: "10ms 12ms n0 write 1". Other operations are "read 1", "cas
+/// 1 2", and "gone" for a read whose key does not exist. "?" at the end means that no response arrived, and
+/// "!" that the node rejected the request. The key is 7 unless the line starts with another one.
 fn history(text: &str) -> Vec<EntryOf<LinKv>> {
     let entry = |(index, line): (u32, &str)| {
         let mut words: Vec<&str> = line.split_whitespace().collect();

@@ -1,7 +1,8 @@
 //! Finds the time after which an update without a response cannot explain any response.
 //!
-//! Each state of the search counts how many updates of each kind it has used. If clients write a new value every time, there are as many
-//! kinds as timeouts, and the search takes quadratic time. An update with a deadline is only pending for a while instead.
+//! Each state of the search counts how many updates of each kind it has used. If clients write a new value
+//! every time, there are as many kinds as timeouts, and the search takes quadratic time. An update with a
+//! deadline is only pending for a while instead.
 
 use std::borrow::Cow;
 
@@ -12,8 +13,9 @@ use crate::base::hash::IndexMap;
 /// Maximum number of updates without a response for which deadlines save nothing.
 const MAX_FEW_UNENDED: usize = 64;
 
-/// Returns for each value the last end of an operation that must read it, directly or through compare-and-sets without a response.
-/// Returns `None` if a compare-and-set was refused, because any update may be the reason for that.
+/// Returns for each value the last end of an operation that must read it, directly or through
+/// compare-and-sets without a response. Returns `None` if a compare-and-set was refused, because any update
+/// may be the reason for that.
 pub(super) fn last_needs(ops: &[Op]) -> Option<IndexMap<u32, u64>> {
     let (mut needs, mut links) = (IndexMap::<u32, u64>::default(), Vec::new());
     for op in ops {
@@ -46,7 +48,8 @@ pub(super) fn with_deadlines_if_many(ops: &[Op]) -> Cow<'_, [Op]> {
     if unended_count > MAX_FEW_UNENDED { with_deadlines(ops).into() } else { ops.into() }
 }
 
-/// Returns an equivalent history, in which an update without a response ends when its value is last needed, if no other one writes it.
+/// Returns an equivalent history, in which an update without a response ends when its value is last needed,
+/// if no other one writes it.
 pub(super) fn with_deadlines(ops: &[Op]) -> Vec<Op> {
     let mut ops = ops.to_vec();
     let Some(needs) = last_needs(&ops) else { return ops };

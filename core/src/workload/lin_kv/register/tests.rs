@@ -1,4 +1,5 @@
-//! Tests of the search for a valid order: it agrees with a brute-force search, and handles histories that are too long for one.
+//! Tests of the search for a valid order: it agrees with a brute-force search, and handles histories that are
+//! too long for one.
 
 use super::super::counterexample::minimal_conflict;
 use super::super::excerpt::{excerpt, with_one_reader};
@@ -6,8 +7,8 @@ use super::deadlines::with_deadlines;
 use super::*;
 use crate::base::rng::{Key, Stream};
 
-/// Tries all orders. `latest` is the latest beginning of an operation that is already in the order. An operation that ended before
-/// `latest` comes too late.
+/// Tries all orders. `latest` is the latest beginning of an operation that is already in the order.
+/// An operation that ended before `latest` comes too late.
 fn has_order(remaining: &[Op], value: u32, latest: u64) -> bool {
     if remaining.iter().all(|op| op.certainty == Certainty::Indeterminate) {
         return true;
@@ -21,7 +22,8 @@ fn has_order(remaining: &[Op], value: u32, latest: u64) -> bool {
     })
 }
 
-/// Creates the history of a correct register: each operation takes effect at one point between its beginning and its end.
+/// Creates the history of a correct register: each operation takes effect at one point between its beginning
+/// and its end.
 fn random_history(stream: &mut Stream, count: usize, values: u64, length: u64) -> Vec<Op> {
     let mut value = || stream.below(values) as u32;
     let mut actions: Vec<[u32; 3]> = (0..count).map(|_| [0, value(), value()]).collect();
@@ -222,7 +224,8 @@ fn a_wrong_read_late_in_a_long_history_is_found_and_explained_in_few_operations(
     assert!(explained >= 5, "{explained}");
 }
 
-/// The reported operations have no valid order. If none of them only explains where a value comes from, all of them are necessary.
+/// The reported operations have no valid order.
+/// If none of them only explains where a value comes from, all of them are necessary.
 #[test]
 fn the_minimal_conflict_is_not_linearizable() {
     let mut total_len = 0;

@@ -1,12 +1,15 @@
-//! A shortcut to a valid order: a value that only one operation writes must stay in the register until all its readers are placed.
+//! A shortcut to a valid order: a value that only one operation writes must stay in the register until all
+//! its readers are placed.
 //!
-//! The plain search notices a wrong order of two writes only at the end of the read, and then tries all orders of the operations in between.
-//! It is still needed, because only it finds the first operation that fits nowhere.
+//! The plain search notices a wrong order of two writes only at the end of the read, and then tries all
+//! orders of the operations in between. It is still needed, because only it finds the first operation that
+//! fits nowhere.
 
 use super::{Certainty, NULL, Op, OpEnd, SearchNode};
 use crate::base::hash::IndexMap;
 
-/// The values that enter the register at most once, each with the last invocation of an operation that must read it.
+/// The values that enter the register at most once, each with the last invocation of an operation that must
+/// read it.
 pub(super) struct UniqueValues(IndexMap<u32, u64>);
 
 /// Returns for each value how many operations write it. The initial value counts as written once.
@@ -33,7 +36,8 @@ impl UniqueValues {
         last_readers.keys().any(|value| *value != NULL).then_some(UniqueValues(last_readers))
     }
 
-    /// Returns whether `next` has replaced the value `previous` although an operation that is not placed must still read it.
+    /// Returns whether `next` has replaced the value `previous` although an operation that is not placed must
+    /// still read it.
     pub(super) fn is_replaced_early(&self, previous: u32, next: &SearchNode, end: &OpEnd) -> bool {
         let Some(last_reader) = self.0.get(&previous).filter(|_| next.state.value != previous) else {
             return false;

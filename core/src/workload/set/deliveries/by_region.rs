@@ -6,7 +6,8 @@ use crate::base::time::Span;
 /// Percentage of a region's nodes that counts as a majority.
 const MAJORITY_PERCENT: u32 = 67;
 
-/// How long values took to reach the nodes of each region. A value's time starts when the first node of the cluster has it.
+/// How long values took to reach the nodes of each region.
+/// A value's time starts when the first node of the cluster has it.
 #[derive(Clone, Debug)]
 pub(super) struct RegionLog {
     regions: Vec<Region>,
@@ -60,7 +61,8 @@ impl RegionLog {
     /// Returns one report line per region, with the median times to reach a majority and all of its nodes.
     pub(super) fn rows(&self) -> Vec<String> {
         let value_count = self.regions.iter().map(|region| region.holder_counts.len()).max().unwrap_or(0);
-        // The median is over all values. A value that reached too few nodes is not in `times`, and counts as the slowest.
+        // The median is over all values.
+        // A value that reached too few nodes is not in `times`, and counts as the slowest.
         let format_median = |times: &[Span]| {
             let mut times = times.to_vec();
             times.sort_unstable();

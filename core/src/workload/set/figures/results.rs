@@ -12,7 +12,8 @@ use crate::workload::set_full::{Quantiles, Stale};
 use crate::workload::validity::Validity;
 use crate::workload::{HistoryIndex, Metric};
 
-/// Figures of a workload with a set. All fields before `strict` are Maelstrom's results, in the order in which Maelstrom prints them.
+/// Figures of a workload with a set.
+/// All fields before `strict` are Maelstrom's results, in the order in which Maelstrom prints them.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     worst_stale: Vec<WorstStale>,

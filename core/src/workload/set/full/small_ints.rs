@@ -3,13 +3,15 @@
 use super::Elements;
 use crate::base::value::Value;
 
-/// Lookup table from small integer values to element indexes. Entry `n` is 1 + the index of the value `n`, or 0 if the set lacks `n`.
-/// Most values are small integers, and large tests look up millions of them. The table is much smaller than the hash map of elements.
+/// Lookup table from small integer values to element indexes. Entry `n` is 1 + the index of the value `n`, or
+/// 0 if the set lacks `n`. Most values are small integers, and large tests look up millions of them. The
+/// table is much smaller than the hash map of elements.
 #[derive(Debug, Default)]
 pub(super) struct SmallIntIndex(Vec<u32>);
 
 impl SmallIntIndex {
-    /// Creates the table. Leaves out large integers, so that its size stays proportional to the number of elements.
+    /// Creates the table.
+    /// Leaves out large integers, so that its size stays proportional to the number of elements.
     pub(super) fn new(elements: &Elements<'_>) -> SmallIntIndex {
         const MAX_SLOTS_PER_ELEMENT: usize = 4;
         let max_len = MAX_SLOTS_PER_ELEMENT * elements.len();

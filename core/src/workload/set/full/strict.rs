@@ -1,4 +1,5 @@
-//! The strict rules for sets: no value is lost, duplicated or invented, and every live node answers its final read.
+//! The strict rules for sets: no value is lost, duplicated or invented, and every live node answers its final
+//! read.
 
 use super::{Element, FirstTwo, Read, SetHistory};
 use crate::base::hash::IndexSet;
@@ -13,20 +14,24 @@ use crate::workload::{DowntimeIndex, Phase, RunContext, Verdict, node_slot};
 pub struct Strict {
     /// Acknowledged values, each with the live nodes whose final reads lack it.
     pub lost: Vec<(Value, Vec<NodeId>)>,
-    /// Like `lost`, but not a problem: the node that acknowledged the value lost its disk before it could replicate the value.
+    /// Like `lost`, but not a problem: the node that acknowledged the value lost its disk before it could
+    /// replicate the value.
     pub forgiven: Vec<(Value, Vec<NodeId>)>,
-    /// Acknowledged values that survived a crash only because a disk kept them (see [`SetHistory::survived_only_on_disk`]). They are not a problem.
+    /// Acknowledged values that survived a crash only because a disk kept them (see
+    /// [`SetHistory::survived_only_on_disk`]). They are not a problem.
     pub kept: Vec<Value>,
     /// Nodes that did not answer their final read.
     pub silent: Vec<NodeId>,
     /// Values that appear more than once in a read, each with the node that answered the read.
     pub duplicated: Vec<(Value, NodeId)>,
-    /// Values that appear in a read although no client had tried to add them, each with the node that answered the read.
+    /// Values that appear in a read although no client had tried to add them, each with the node that
+    /// answered the read.
     pub invented: Vec<(Value, NodeId)>,
 }
 
 impl Strict {
-    /// Returns fail if there is a problem, otherwise unknown if no value was acknowledged, and otherwise pass.
+    /// Returns fail if there is a problem, otherwise unknown if no value was acknowledged, and otherwise
+    /// pass.
     pub fn verdict(&self, acknowledged: u64) -> Verdict {
         let problem_count = self.lost.len() + self.silent.len() + self.duplicated.len() + self.invented.len();
         strict_verdict(problem_count, acknowledged)
@@ -34,7 +39,8 @@ impl Strict {
 }
 
 impl SetHistory<'_> {
-    /// Applies the strict rules: finds lost, forgiven, duplicated and invented values, and nodes without a final read.
+    /// Applies the strict rules: finds lost, forgiven, duplicated and invented values, and nodes without a
+    /// final read.
     ///
     /// `first_two` returns the times at which a value reached its first and its second node.
     pub fn strict(
@@ -82,7 +88,8 @@ impl SetHistory<'_> {
 
     /// Returns the acknowledged values that survived a crash only on a disk.
     ///
-    /// The node that acknowledged such a value crashed before any other node had it, yet every final read shows the value.
+    /// The node that acknowledged such a value crashed before any other node had it, yet every final read
+    /// shows the value.
     pub fn survived_only_on_disk(
         &self,
         strict: &Strict,
@@ -103,7 +110,8 @@ impl SetHistory<'_> {
     crate::former_name!(kept => survived_only_on_disk(self: &Self, strict: &Strict, crashes: &[(NodeId, Time)], first_two: impl Fn(&Value) -> Option<FirstTwo>) -> Vec<Value>);
 }
 
-/// Returns the final read of each node, indexed by node. If a node has several final reads, the latest-invoked one counts.
+/// Returns the final read of each node, indexed by node.
+/// If a node has several final reads, the latest-invoked one counts.
 pub(in crate::workload::set) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> Vec<Option<&'a Read<'a>>> {
     let mut final_reads: Vec<Option<&Read<'_>>> = Vec::new();
     for read in reads.iter().filter(|read| read.phase == Phase::Final) {

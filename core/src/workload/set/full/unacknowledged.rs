@@ -1,6 +1,6 @@
-//! Strict rules for values that clients tried to add without an acknowledgement. A node may or may not have accepted such a value.
-//! But if a read shows the value, it must not vanish, and all nodes must get it. If the node rejected the request with a definite
-//! error, no read may ever show the value.
+//! Strict rules for values that clients tried to add without an acknowledgement. A node may or may not have
+//! accepted such a value. But if a read shows the value, it must not vanish, and all nodes must get it. If
+//! the node rejected the request with a definite error, no read may ever show the value.
 
 use super::Read;
 use super::strict::{is_lost_before_replication, last_final_reads};
@@ -18,9 +18,11 @@ use crate::workload::{Citation, EntryOf, HistoryIndex, Outcome, Problem, Reason,
 /// A value that was never acknowledged, and what reads show about it.
 #[derive(Debug, Default)]
 pub(crate) struct Unacknowledged<'a> {
-    /// The node that rejected the value, and its definite error. `None` if any add of the value has an unknown outcome.
+    /// The node that rejected the value, and its definite error.
+    /// `None` if any add of the value has an unknown outcome.
     rejection: Option<(NodeId, &'a Rejection)>,
-    /// The invocation of the last add of the value that was rejected, or else of the first add with an unknown outcome.
+    /// The invocation of the last add of the value that was rejected, or else of the first add with an
+    /// unknown outcome.
     add: Option<HistoryIndex>,
     /// Live nodes whose final reads lack the value.
     lacking: Vec<NodeId>,
@@ -64,7 +66,8 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
     values
 }
 
-/// Reports each unacknowledged value that some read shows, if a node had rejected the value or a final read lacks it.
+/// Reports each unacknowledged value that some read shows, if a node had rejected the value or a final read
+/// lacks it.
 pub(crate) fn problems<'a>(
     mut values: UnacknowledgedValues<'a>,
     reads: &'a [Read<'a>],
@@ -91,7 +94,8 @@ pub(crate) fn problems<'a>(
     let wipes = run_context.disk_losses();
     for (&value, state) in &values {
         let Some(first_read) = state.first_reads.values().min_by_key(|read| read.completed) else { continue };
-        // A node counts as a holder from the invocation of its read, because it may have answered long before the response arrived.
+        // A node counts as a holder from the invocation of its read, because it may have answered long before
+        // the response arrived.
         let holders = || state.first_reads.values().map(|read| (read.node, read.invoked.at));
         let is_forgiven = || {
             is_lost_before_replication(holders(), &wipes, log.first_two(value))

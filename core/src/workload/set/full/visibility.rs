@@ -1,5 +1,5 @@
-//! Index of which reads show which elements. This part of the judge takes time proportional to reads x elements, so it uses flat
-//! arrays.
+//! Index of which reads show which elements.
+//! This part of the judge takes time proportional to reads x elements, so it uses flat arrays.
 //!
 //! It knows elements and reads only by their indexes, and does not interpret the result.
 
@@ -21,13 +21,15 @@ pub(super) struct VisibilityMatrix {
     present: Vec<PresentRanks>,
     /// For each element, the index of the last processed read that shows it; `u32::MAX` if none.
     last_read: Vec<u32>,
-    /// For each element, the latest-invoked read that lacks it, as its position in `by_invocation` plus 1; 0 if there is none.
+    /// For each element, the latest-invoked read that lacks it, as its position in `by_invocation` plus 1; 0
+    /// if there is none.
     last_absent: Vec<u32>,
     by_invocation: Ranks,
     by_completion: Ranks,
 }
 
-/// The first and the last read that show an element. They are stored as [`Ranks`], so that an update is just `min` and `max`.
+/// The first and the last read that show an element.
+/// They are stored as [`Ranks`], so that an update is just `min` and `max`.
 #[derive(Clone, Copy, Debug)]
 struct PresentRanks {
     /// Rank of the first-completed read that shows the element; `u32::MAX` if there is none.
@@ -61,7 +63,8 @@ impl VisibilityMatrix {
         }
     }
 
-    /// Records that `read` shows `element` (both are indexes). Returns `true` if the element is a duplicate within this read.
+    /// Records that `read` shows `element` (both are indexes).
+    /// Returns `true` if the element is a duplicate within this read.
     #[inline]
     pub(super) fn record_present(&mut self, element: usize, read: usize) -> bool {
         let PresentRanks { first, last } = &mut self.present[element];
@@ -126,7 +129,8 @@ fn sorted_read_ids(reads: &[Read<'_>], key: fn(&Read<'_>) -> u64) -> Vec<usize> 
     read_ids
 }
 
-/// Caches the element indexes of the values in each node's last read, since the next read mostly repeats them.
+/// Caches the element indexes of the values in each node's last read, since the next read mostly repeats
+/// them.
 #[derive(Debug, Default)]
 pub(super) struct ElementCache<'a>(Vec<Vec<CachedBlock<'a>>>);
 
@@ -137,7 +141,8 @@ struct CachedBlock<'a> {
 }
 
 impl<'a> ElementCache<'a> {
-    /// Returns the element index of each of `values`, one block of a read. Calls `look_up` only for values that are not cached.
+    /// Returns the element index of each of `values`, one block of a read.
+    /// Calls `look_up` only for values that are not cached.
     pub(super) fn look_up_block(
         &mut self,
         node: NodeId,

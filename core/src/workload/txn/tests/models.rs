@@ -1,5 +1,5 @@
-//! Compares the judge with exact searches, on histories of stores that keep a model or exactly the next weaker one.
-//! The searches share no code with the judge.
+//! Compares the judge with exact searches, on histories of stores that keep a model or exactly the next
+//! weaker one. The searches share no code with the judge.
 
 use std::collections::BTreeMap;
 
@@ -50,7 +50,8 @@ fn is_ordered<S: Store>(history: &History<S>, ordering: TxnOrdering, first: usiz
     applies && answer_of(history, first).is_some() && history[first].completed < history[second].invoked
 }
 
-/// Tries every way to continue the order `commits`. `states` has the state before each commit, and the last state.
+/// Tries every way to continue the order `commits`.
+/// `states` has the state before each commit, and the last state.
 fn can_complete<S: Store>(
     history: &History<S>,
     (reads, ordering): Guarantee,
@@ -180,8 +181,8 @@ impl Closure {
     }
 }
 
-/// Decides serializability of up to 320 transactions that read only committed values: every other write of a key comes before the write
-/// that a read shows, or after the read.
+/// Decides serializability of up to 320 transactions that read only committed values: every other write of a
+/// key comes before the write that a read shows, or after the read.
 fn is_serializable(history: &History<Registers>) -> bool {
     let (mut reads, mut writes) = (Vec::new(), BTreeMap::<&Value, BTreeMap<&Value, usize>>::new());
     for (txn, entry) in history.iter().enumerate() {

@@ -1,5 +1,5 @@
-//! Compares the judge with a brute-force search on small random histories. The search tries every order of the transactions on a
-//! serial store. Half of the histories come from faulty stores.
+//! Compares the judge with a brute-force search on small random histories. The search tries every order of
+//! the transactions on a serial store. Half of the histories come from faulty stores.
 
 use super::super::append::Lists;
 use super::super::config::Config;
@@ -15,8 +15,9 @@ use crate::base::rng::{Key, Stream};
 use crate::base::value::Value;
 use crate::workload::{Entry, HistoryIndex, Outcome, Verdict, case_count};
 
-/// Returns whether there is an order that gives the results of the history. Transactions that ended before another began come
-/// before it, if `ordering` is real time or both have the same client. Failed transactions are left out, and those without a response are optional.
+/// Returns whether there is an order that gives the results of the history. Transactions that ended before
+/// another began come before it, if `ordering` is real time or both have the same client. Failed transactions
+/// are left out, and those without a response are optional.
 fn has_serial_order<S: Store>(
     history: &History<S>,
     remaining: &mut Vec<usize>,
@@ -73,8 +74,8 @@ fn share_clients<S: Store>(history: &mut History<S>) {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Writes {
     Blind,
-    /// Every transaction reads a key before it writes the key, and all transactions are answered. So the order of all versions is
-    /// known.
+    /// Every transaction reads a key before it writes the key, and all transactions are answered.
+    /// So the order of all versions is known.
     AfterReads,
 }
 
@@ -125,8 +126,9 @@ fn run_with_fault<S: Store>(
     }
 }
 
-/// Creates a history of up to six transactions on a serial store. Each takes effect between its request and its response. Half of the stores have
-/// faults; in some of the other histories one or two reads are corrupted.
+/// Creates a history of up to six transactions on a serial store. Each takes effect between its request and
+/// its response. Half of the stores have faults; in some of the other histories one or two reads are
+/// corrupted.
 fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
     let count = 2 + stream.below(5);
     let mut next_value = 0;

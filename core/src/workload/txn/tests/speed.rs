@@ -1,5 +1,5 @@
-//! Judges ten thousand transactions of correct and of incorrect stores. An algorithm that compares all pairs of transactions would
-//! take minutes.
+//! Judges ten thousand transactions of correct and of incorrect stores.
+//! An algorithm that compares all pairs of transactions would take minutes.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Random histories of stores that keep exactly one consistency model, with failed and unanswered transactions.
+//! Random histories of stores that keep exactly one consistency model, with failed and unanswered
+//! transactions.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +38,8 @@ pub(super) struct Size {
     pub(super) lag: u64,
 }
 
-/// Returns a history of a store with this guarantee. One transaction in ten fails, and one in ten is unanswered.
+/// Returns a history of a store with this guarantee.
+/// One transaction in ten fails, and one in ten is unanswered.
 pub(super) fn history_of<S: Store>(
     (reads, ordering): Guarantee,
     size: &Size,
@@ -100,7 +102,8 @@ pub(super) fn history_of<S: Store>(
         let delay = if ordering == TxnOrdering::Data { stream.below(2 * size.lag + 1) } else { 0 };
         timed.push((begin + delay, txn + delay + stream.below(2), status, steps));
     }
-    // Each transaction goes to the first client that is free. In session order, each client has a clock of its own.
+    // Each transaction goes to the first client that is free.
+    // In session order, each client has a clock of its own.
     timed.sort_by_key(|(from, ..)| *from);
     let (mut history, mut clients) = (History::<S>::new(), Vec::<(u64, u64)>::new());
     for (index, (from, to, status, steps)) in (0..).zip(timed) {

@@ -1,4 +1,5 @@
-//! Tests that the fast path for reads that extend the previous one gives the same result as processing each read completely.
+//! Tests that the fast path for reads that extend the previous one gives the same result as processing each
+//! read completely.
 
 use proptest::prelude::*;
 

@@ -43,7 +43,8 @@ pub fn story(text: &str) -> SetStory {
 }
 
 impl SetStory {
-    /// Converts the story to the history of a workload, given its request and response for an add and for a read.
+    /// Converts the story to the history of a workload, given its request and response for an add and for a
+    /// read.
     pub fn history<Q: Clone, A: Clone>(
         &self,
         (add, add_ok): (impl Fn(Value) -> Q, A),

@@ -1,15 +1,18 @@
-//! Fast path for reads that extend the previous read of the same node. Most reads are such extensions, because a set only grows.
+//! Fast path for reads that extend the previous read of the same node.
+//! Most reads are such extensions, because a set only grows.
 //!
-//! The fast path looks only at the new and the missing values of a read. It stops at a node's first read that lacks a value of the
-//! previous read, shows a value twice, or shows an invented value.
+//! The fast path looks only at the new and the missing values of a read. It stops at a node's first read that
+//! lacks a value of the previous read, shows a value twice, or shows an invented value.
 
 use super::{VisibilityMatrix, sorted_read_ids};
 use crate::base::value::Value;
 use crate::workload::set_full::{IndexScope, Read};
 
-/// Records each node's reads in `matrix`, as long as each read extends the previous one. Returns the sorted indexes of the other reads.
+/// Records each node's reads in `matrix`, as long as each read extends the previous one.
+/// Returns the sorted indexes of the other reads.
 ///
-/// `look_up` maps a value to its element index. Elements must be numbered in the order in which their adds were invoked.
+/// `look_up` maps a value to its element index.
+/// Elements must be numbered in the order in which their adds were invoked.
 pub(in super::super) fn scan_incrementally(
     reads: &[Read<'_>],
     matrix: &mut VisibilityMatrix,
@@ -41,7 +44,8 @@ struct GrowingReads<'a> {
     completed: u64,
     /// Whether the last read showed each element.
     present: Vec<bool>,
-    /// Pairs of an element and the position in `reads` of the first read that shows it, in order of appearance.
+    /// Pairs of an element and the position in `reads` of the first read that shows it, in order of
+    /// appearance.
     first_reads: Vec<(u32, u32)>,
     /// Number of elements that clients had tried to add when the last read completed.
     add_count: usize,
@@ -50,7 +54,8 @@ struct GrowingReads<'a> {
 }
 
 impl<'a> GrowingReads<'a> {
-    /// Appends the read if it extends the previous one. Otherwise returns `false`, and no more reads may be appended.
+    /// Appends the read if it extends the previous one.
+    /// Otherwise returns `false`, and no more reads may be appended.
     fn try_extend(
         &mut self,
         read_id: usize,
@@ -70,7 +75,8 @@ impl<'a> GrowingReads<'a> {
         true
     }
 
-    /// Records the values that the read shows beyond the previous one. Returns `None` if the read does not extend the previous one.
+    /// Records the values that the read shows beyond the previous one.
+    /// Returns `None` if the read does not extend the previous one.
     fn record_new_values(
         &mut self,
         read: &Read<'a>,
@@ -103,7 +109,8 @@ impl<'a> GrowingReads<'a> {
         (is_in_order && block_count >= self.blocks.len()).then_some(())
     }
 
-    /// Updates `matrix.last_absent` for the elements that the last read lacks. `rank` is that read's invocation rank plus 1.
+    /// Updates `matrix.last_absent` for the elements that the last read lacks.
+    /// `rank` is that read's invocation rank plus 1.
     fn record_missing(&mut self, rank: u32, matrix: &mut VisibilityMatrix) {
         let GrowingReads { add_count, missing, present, completed, .. } = self;
         while matrix.add_invoked.get(*add_count).is_some_and(|index| index < completed) {
@@ -128,8 +135,9 @@ impl<'a> GrowingReads<'a> {
         (*completed, *add_count) = (0, 0);
     }
 
-    /// Writes to `matrix` the first-completed and the latest-invoked read that show each element.
-    /// Once an element appears, all later reads show it. So one backward pass with a running minimum and maximum suffices.
+    /// Writes to `matrix` the first-completed and the latest-invoked read that show each element. Once an
+    /// element appears, all later reads show it. So one backward pass with a running minimum and maximum
+    /// suffices.
     fn record_present(&self, matrix: &mut VisibilityMatrix) {
         let (mut first_rank, mut last_rank, mut end) = (u32::MAX, 0, self.reads.len());
         for (element, position) in self.first_reads.iter().copied().rev() {
