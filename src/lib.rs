@@ -110,6 +110,8 @@ mod cancellation;
 pub mod cli;
 #[cfg(feature = "cli")]
 mod deployment;
+#[cfg(feature = "cli")]
+mod descriptions;
 #[cfg(all(unix, feature = "cli"))]
 mod exercise;
 #[cfg(feature = "cli")]

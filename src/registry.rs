@@ -12,6 +12,7 @@ use crate::base::figure::{Figure, Unit};
 use crate::base::sort::ColdSort as _;
 use crate::campaign::subject::{RunningProgram, Subject};
 use crate::deployment::REQUESTS;
+use crate::descriptions::join_lines;
 use crate::node::Node;
 use crate::node::stdio::Stdio;
 #[cfg(unix)]
@@ -290,6 +291,9 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
         allow_names(&mut schema["$defs"][name]);
     }
     allow_null(&mut schema);
+    if let Ok(schema) = <&mut Schema>::try_from(&mut schema) {
+        join_lines(schema);
+    }
     schema
 }
 

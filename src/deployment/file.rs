@@ -11,6 +11,7 @@ use toml::de::{DeTable, DeValue};
 use super::{Deployment, Role};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::truncate_chars;
+use crate::descriptions::join_lines;
 use crate::scenario::document::{Document, ScenarioError};
 
 /// The system file of a folder.
@@ -67,6 +68,7 @@ pub(crate) fn schema() -> String {
     let mut schema =
         schemars::generate::SchemaSettings::draft07().into_generator().into_root_schema_for::<Deployment>();
     schema.insert("title".to_owned(), json!(FILE_NAME));
+    join_lines(&mut schema);
     format!("{:#}\n", schema.to_value())
 }
 

@@ -349,7 +349,7 @@ fn some_seeds_are_stress_runs_unless_the_load_is_given() {
         run(&workspace, &format!("hunt --nemesis pause --budget 0s --seed {seed} {options}"))
     };
     let (seed, stressed) =
-        find_seed(3, &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
+        find_seed(4, &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
     assert_eq!(stressed.code, 2, "{stressed:?}");
 
     let failure = &hunt(seed, "--env MOST=190 --json").json()["failures"][0];

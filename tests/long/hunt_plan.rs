@@ -195,7 +195,7 @@ fn an_interrupted_action_runs_again_on_the_same_node_and_a_restart_follows() {
 
 #[test]
 fn an_acknowledgement_without_a_sync_is_followed_by_a_power_loss() {
-    for (name, bug, seed) in [("service", "no-sync", 1), ("raft", "follower-no-sync", 7)] {
+    for (name, bug, seed) in [("service", "no-sync", 1), ("raft", "follower-no-sync", 11)] {
         let Some(workspace) = planted(name) else { return };
         // Cargo sets this path. The loader's calls along it depend on the processor, and stalls count calls.
         let run = |command: &str| workspace.shell(&format!("unset LD_LIBRARY_PATH; {command}"));
