@@ -122,7 +122,7 @@ fn the_power_fails_only_after_a_response_that_no_sync_has_covered_and_beside_oth
         Line::new(Cue::Marked { mark: Mark::Unsynced, number: 1 }, Effect::PowerLoss, Target::Actor, LENGTH);
     let other = vec![kill(at_step("app receives from client", 1), Target::Actor)];
     let scripts = [vec![line], other].map(|lines| to_script(Rest::For(Span::ZERO), vec![lines]));
-    let mut events = list_load(3);
-    events.retain(|(now, event)| !matches!(event, TraceEvent::Synced { .. }) || *now < at(300));
-    assert_eq!(play(scripts.into(), &events), faults([(101, "n1"), (307, "n0")]));
+    let mut events = list_load(2);
+    events.retain(|(now, event)| !matches!(event, TraceEvent::Synced { .. }) || *now < at(200));
+    assert_eq!(play(scripts.into(), &events), faults([(101, "n1"), (207, "n0")]));
 }

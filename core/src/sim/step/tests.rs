@@ -84,7 +84,7 @@ const STEPS_OF_ADD: [&str; 10] = [
 
 #[test]
 fn requests_that_overlap_have_the_same_steps_on_any_node_of_a_role() {
-    let mut events = [list_events(0, APPS[0], 100), list_events(1, APPS[1], 101)].concat();
+    let mut events = [list_events(0, APPS[0], 100), list_events(1, APPS[1], 104)].concat();
     events.sort_by_key(|(now, _)| *now);
     let mut finder = new_finder();
     let steps = find_steps(&mut finder, &events);
