@@ -80,7 +80,8 @@ fn with_all_kinds_some_runs_have_the_strict_disk_and_a_failure_says_that_it_need
     );
     let drawn = run(&workspace, &arguments);
     assert_says(&drawn, 1, &["BUG: a listed file is missing", "the strict disk"]);
-    assert_says(&workspace.shell(drawn.row("next")), 1, &["BUG: a listed file is missing"]);
+    let shrunk = workspace.shell(drawn.row("next"));
+    assert_says(&shrunk, 0, &["FAIL (as expected)", "BUG: a listed file is missing"]);
     assert_says(&run(&workspace, &format!("{arguments} --disk=ordered")), 0, &[]);
 }
 
