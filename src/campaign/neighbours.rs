@@ -103,28 +103,26 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// Runs about `max_runs` neighbours of a run whose scenario lists its requests and faults, until one
-    /// fails.
+    /// Runs about `wanted_runs` neighbours of a run whose scenario lists its requests and faults, until one
+    /// fails. The steps of its anchors may need more.
     pub(crate) fn run(
         protocol: &'a dyn Protocol,
         best: Trial,
-        max_runs: Option<u64>,
+        wanted_runs: Option<u64>,
         jobs: usize,
         output: ProgressOutput,
     ) -> Search<'a> {
         let anchors = anchored::list_anchors(&best.scenario);
-        let is_limit_open = max_runs.is_none();
-        let is_timed = is_limit_open && best.scenario.system.is_some() && anchors.is_none();
+        let is_timed = wanted_runs.is_none() && best.scenario.system.is_some() && anchors.is_none();
         let time_limit = is_timed.then_some(TIME_FOR_SYSTEM);
         let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
         let known = IndexSet::from_iter([stable_hash(&best.scenario)]);
         let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
         let affordable = events / best.summary.counters.events.max(1);
-        let default_count = match anchors {
-            Some(_) => MAX_ANCHORED_RUNS,
-            None => affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1),
+        let max_runs = match anchors {
+            Some(_) if wanted_runs != Some(0) => wanted_runs.unwrap_or(0).max(MAX_ANCHORED_RUNS),
+            Some(_) | None => wanted_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1)),
         };
-        let max_runs = max_runs.unwrap_or(default_count);
         let mut search = Search {
             protocol,
             jobs,
@@ -146,10 +144,8 @@ impl<'a> Search<'a> {
         if let Some(anchors) = anchors {
             let has_aimed_all =
                 !anchors.is_empty() && max_runs > 0 && search.try_anchors(&saved.scenario, &anchors);
-            if is_limit_open {
-                search.max_runs =
-                    search.run_count + if has_aimed_all { MIN_RUNS_OF_SYSTEM } else { UNANCHORED_RUNS };
-            }
+            let further_runs = if has_aimed_all { MIN_RUNS_OF_SYSTEM } else { UNANCHORED_RUNS };
+            search.max_runs = wanted_runs.unwrap_or(search.run_count + further_runs).max(search.run_count);
         }
         search.try_neighbours(saved);
         search.progress = None;

@@ -75,7 +75,7 @@ pub(super) struct Args {
     #[arg(long, help_heading = super::EFFORT)]
     fail_fast: bool,
     /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its
-    /// run is long; for a system file, at most as many as fit into a minute).
+    /// run is long). A failure of a system file gets at least the runs that its steps need, unless N is 0.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
     neighbours: Option<u64>,
     /// Number of threads (default: number of cores).

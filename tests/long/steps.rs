@@ -111,12 +111,10 @@ fn regress_finds_the_step_of_a_saved_fault_after_the_program_has_changed() {
         source.replace("    enum Outcome outcome;", &format!("enum Outcome outcome; {trips}")),
     );
     assert_says(&workspace.shell("cc -o service changed.c"), 0, &[]);
-    assert_says(&run(&workspace, &format!("regress small.json {options}")), 1, &["with other timing"]);
-    assert_says(
-        &run(&workspace, &format!("regress small.json {options} --neighbours 2")),
-        2,
-        &["at all steps"],
-    );
+    for limit in ["", "--neighbours 1"] {
+        let output = run(&workspace, &format!("regress small.json {options} {limit}"));
+        assert_says(&output, 1, &["with other timing"]);
+    }
 
     // A fault whose step never comes proves nothing, although each run without it passes.
     let mut stale = saved.clone();

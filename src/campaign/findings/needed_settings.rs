@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::shrink::SearchEnd;
+use crate::campaign::subject::require_start;
 use crate::campaign::tally::Cause;
 use crate::report::failures::has_judged;
 use crate::run::{Protocol, Summary};
@@ -27,6 +28,7 @@ pub(super) fn list_needed_settings(
         other.system.get_or_insert_default().settings.insert(name.to_owned(), value.clone());
         let result = protocol.run_without_digest(&other);
         result.verdict != Verdict::Unknown
+            && require_start(&result).is_ok()
             && result.fingerprint(&other) != failure
             && has_judged(&result, &kind)
     };
