@@ -10,7 +10,7 @@ use crate::scenario::Scenario;
 use crate::scenario::system::to_driver;
 use crate::sim::Observer;
 use crate::sim::reactive::steering::Steering;
-use crate::sim::script::driver::lock_driver;
+use crate::sim::script::driver::{SharedDriver, lock_driver};
 use crate::sim::script::{Anchor, AnchoredFault};
 use crate::sim::step::Clients;
 
@@ -21,8 +21,10 @@ pub struct AnchoredRun {
     pub scenario: Scenario,
     /// The summary of that run.
     pub summary: Summary,
-    /// For each of the given anchors, whether its step has come.
-    pub has_fired: Vec<bool>,
+    /// For each of the given anchors, the position of its step among all of its task, if that step has come.
+    pub positions: Vec<Option<u32>>,
+    /// It has the steps of the run.
+    pub(super) driver: SharedDriver,
 }
 
 /// Runs the explicit scenario of a system. Each fault that one of `aims` names waits for the step next to it.
@@ -50,10 +52,10 @@ pub fn run_anchored(
     let steering = Steering { driver: Some(driver.clone()), ..Steering::default() };
     let summary = protocol.run_steered(&plain, &steering, observer);
 
-    let mut has_fired = vec![false; aims.len()];
+    let mut positions = vec![None; aims.len()];
     for fired in lock_driver(&driver).fired() {
         plain.faults.push(fired.fault.clone());
-        has_fired[fired.label.expect("each line has a label")] = true;
+        positions[fired.label.expect("each line has a label")] = fired.step.map(|step| step.position);
     }
-    AnchoredRun { scenario: plain, summary, has_fired }
+    AnchoredRun { scenario: plain, summary, positions, driver }
 }

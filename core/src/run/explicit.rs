@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use super::shrink::record::RunRecord;
+use super::shrink::record::{RunRecord, RunRecorder};
 use super::variation::rare_path_uses;
 use super::{DrawnSchedule, Protocol, Summary};
 use crate::base::id::ClientId;
@@ -53,7 +53,7 @@ pub struct ExplicitRecorder {
     schedule: DrawnSchedule,
     reacts: bool,
     draws_rare_paths: bool,
-    record: RunRecord,
+    run: RunRecorder,
     /// The requests as they were sent, each with the index of its operation.
     sent: Vec<(usize, ExplicitOperation)>,
 }
@@ -67,7 +67,7 @@ impl ExplicitRecorder {
             resolved,
             reacts: scenario.reacts(),
             draws_rare_paths: scenario.protocol.draws_rare_paths(),
-            record: RunRecord::default(),
+            run: RunRecorder::default(),
             schedule,
             sent: Vec::new(),
         }
@@ -114,7 +114,7 @@ impl ExplicitRecorder {
         scenario
             .protocol
             .fix_variation(scenario.seed, summary.filter(|_| self.draws_rare_paths).map(rare_path_uses));
-        ExplicitScenario { scenario, run_indices, record: self.record }
+        ExplicitScenario { scenario, run_indices, record: self.run.record }
     }
 }
 
@@ -128,7 +128,7 @@ impl Observer for ExplicitRecorder {
             && self.moves_requests()
             // Final reads have higher indices.
             && index < self.schedule.operations.len()
-            && self.record.fate_of(index).is_none()
+            && self.run.record.fate_of(index).is_none()
         {
             // A stateless client is recorded as the one that it replaced, with the scheduled form of its
             // request: the sent form may be padded for an external program.
@@ -138,6 +138,6 @@ impl Observer for ExplicitRecorder {
             };
             self.sent.push((index, ExplicitOperation { at: now, client, node, request }));
         }
-        self.record.see(now, event);
+        self.run.see(now, event);
     }
 }

@@ -24,10 +24,11 @@ use crate::sim::network::NetworkConfig;
 mod aims;
 mod clues;
 mod controls;
+mod costly_times;
 mod cuts;
+mod earlier;
 mod episode;
 mod flows;
-mod landmarks;
 mod lists;
 pub(crate) mod load;
 mod plan;
@@ -44,6 +45,7 @@ pub use reason::Reason;
 pub use solvable::Reference;
 pub(super) use solvable::dead_links;
 
+use aims::Counting;
 use clues::Clues;
 use cuts::Cut;
 use plan::{ListPass, Step, plan_for};
@@ -257,8 +259,8 @@ impl Shrinker {
         if candidate.is_none() {
             self.skip();
         }
-        self.candidate =
-            candidate.map(|candidate| aims::with_anchors(candidate, &self.smallest, &self.clues));
+        self.candidate = candidate
+            .map(|candidate| aims::with_anchors(candidate, &self.smallest, &self.clues, Counting::FromStart));
     }
 
     /// Advances through the plan, and then through the settings.

@@ -62,6 +62,10 @@ pub struct AnchoredFault {
     /// The index of the request in the run, if the task is one.
     #[serde(skip)]
     pub(crate) request: Option<usize>,
+    /// How many steps its role usually has after this one, in that request. In a candidate of the shrinker,
+    /// this names the step in place of its number.
+    #[serde(skip)]
+    pub(crate) later_count: Option<usize>,
 }
 
 /// What a line of a script waits for.

@@ -195,6 +195,11 @@ impl Step {
         self.event != StepEvent::Invocation && self.client().is_none()
     }
 
+    /// Returns whether another step of the same run has the same kind and number, in a task of the same class.
+    pub fn has_name_of(&self, other: &Step) -> bool {
+        (self.class, self.kind, self.number) == (other.class, other.kind, other.number)
+    }
+
     /// Returns whether the node changes a file or begins a sync.
     pub fn uses_disk(&self) -> bool {
         matches!(self.event, StepEvent::Change(_) | StepEvent::SyncBegins)

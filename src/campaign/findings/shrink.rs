@@ -16,7 +16,7 @@ use super::needed_settings::list_needed_settings;
 use super::save::{format_with_program, with_identity};
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
-use crate::base::text::shell_word;
+use crate::base::text::{format_count, shell_word};
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::progress::{StatusLine, now};
 use crate::campaign::subject::Subject;
@@ -151,10 +151,10 @@ pub(crate) fn search(
     let mut keep_going = |smallest: &Scenario| {
         let elapsed = now() - started_at.get();
         status.show(&format!(
-            "shrinking: {} faults, {} operations, {} nodes; {}s; the budget is {}",
-            smallest.faults.len(),
-            smallest.operations.as_ref().map_or(0, Vec::len),
-            smallest.members().present_count(),
+            "shrinking: {}, {}, {}; {}s; the budget is {}",
+            format_count(smallest.operations.as_ref().map_or(0, Vec::len) as u64, "request"),
+            format_count(smallest.faults.len() as u64, "fault"),
+            format_count(smallest.members().present_count().into(), "node"),
             elapsed.as_secs(),
             limits.budget
         ));

@@ -10,90 +10,111 @@ use super::pauses::extend_storm;
 use super::trial::{Answers, Finding, Trial};
 use super::{EXTRA_TIME, Search};
 use crate::base::thread_pool::run_in_order;
+use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::workload::Verdict;
 
 /// Maximum number of faults that move one by one, while the others keep their steps. More move only together.
 const MAX_MOVED_ALONE: usize = 3;
 
-/// What the runs with anchors have shown so far.
-struct Progress {
-    /// For each anchor, whether its fault has fired in any run.
-    has_fired: Vec<bool>,
+/// The faults of a saved failure, and what the runs with their anchors have shown so far.
+struct Scan<'a> {
+    scenario: Scenario,
+    anchors: &'a [AnchoredFault],
+    /// For each anchor, the position of the first step that its fault has hit in any run.
+    positions: Vec<Option<u32>>,
     /// Whether the limit on runs has left out a step.
     is_cut_short: bool,
+}
+
+/// The order in which faults go through the steps of their tasks.
+#[derive(Clone, Copy)]
+enum Direction {
+    /// From this position on, until the tasks have no more steps.
+    UpFrom(u32),
+    /// Through all positions before this one.
+    DownFrom(u32),
 }
 
 impl Search<'_> {
     /// Tries the anchors of a scenario. Returns whether every fault of the scenario has met a step.
     pub(super) fn try_anchors(&mut self, saved: &Scenario, anchors: &[AnchoredFault]) -> bool {
         // A slower program may have its steps after the end of the saved load.
-        let mut base = saved.clone();
-        extend_storm(&mut base, |end| end + EXTRA_TIME);
+        let mut scenario = saved.clone();
+        extend_storm(&mut scenario, |end| end + EXTRA_TIME);
+        let mut scan = Scan { scenario, anchors, positions: vec![None; anchors.len()], is_cut_short: false };
+        self.try_positions(&mut scan, &[], Direction::UpFrom(1));
 
         let all = Vec::from_iter(0..anchors.len());
-        let mut groups = vec![Vec::new(), all.clone()];
+        let mut groups = vec![all.clone()];
         if (2..=MAX_MOVED_ALONE).contains(&anchors.len()) {
             groups.extend(all.iter().map(|index| vec![*index]));
         }
-        let mut progress = Progress { has_fired: vec![false; anchors.len()], is_cut_short: false };
+        // Most changes of a program move a step only a little, and more of them add steps than remove any.
         for moved in groups {
-            self.try_positions(&base, anchors, &moved, &mut progress);
+            let start = scan.positions[moved[0]].unwrap_or(1);
+            self.try_positions(&mut scan, &moved, Direction::UpFrom(start));
+            self.try_positions(&mut scan, &moved, Direction::DownFrom(start));
         }
-        self.has_untried_steps = progress.is_cut_short;
-        anchors.len() == saved.faults.len() && !progress.has_fired.contains(&false)
+
+        self.has_untried_steps = scan.is_cut_short;
+        anchors.len() == saved.faults.len() && !scan.positions.contains(&None)
     }
 
-    /// Moves some faults to the first step of their tasks, then to the second, and so on until those have no
-    /// more. The others wait for their own steps.
-    fn try_positions(
-        &mut self,
-        base: &Scenario,
-        anchors: &[AnchoredFault],
-        moved: &[usize],
-        progress: &mut Progress,
-    ) {
-        if self.is_over() {
-            progress.is_cut_short = true;
-            return;
-        }
-        let protocol = self.protocol;
-        let run = |(): &mut (), position: u32| {
-            let to_aim = |(index, saved): (usize, &'_ AnchoredFault)| match moved.contains(&index) {
-                true => Anchor { step: None, number: position, ..saved.to_anchor() },
-                false => saved.to_anchor(),
-            };
-            let aims = Vec::from_iter(anchors.iter().zip(anchors.iter().enumerate().map(to_aim)));
-            let mut answers = Answers::default();
-            let run = run_anchored(protocol, base, &aims, &mut answers);
-
-            // A failure must repeat from its plain times, and its report needs the stories of such a run.
-            let mut trial = match run.summary.verdict {
-                Verdict::Fail => Trial::run(protocol, run.scenario),
-                Verdict::Pass | Verdict::Unknown => {
-                    Trial::new(protocol, run.scenario, answers.into_run(run.summary))
-                }
-            };
-            // Without one of its faults, a run that passes says nothing about the bug.
-            if trial.finding != Finding::Fail && run.has_fired.contains(&false) {
-                trial.finding = Finding::NoVerdict;
-            }
-            Some((trial, run.has_fired))
+    /// Moves some faults from one step of their tasks to the next. The others wait for their own steps.
+    fn try_positions(&mut self, scan: &mut Scan<'_>, moved: &[usize], direction: Direction) {
+        let runs_left = if self.is_over() { 0 } else { self.max_runs - self.run_count };
+        let (wanted, count): (Box<dyn Iterator<Item = u32> + Send>, u64) = match direction {
+            Direction::UpFrom(start) if moved.is_empty() => (Box::new(start..=start), 1),
+            Direction::UpFrom(start) => (Box::new(start..), u64::MAX),
+            Direction::DownFrom(start) => (Box::new((1..start).rev()), u64::from(start - 1)),
         };
 
-        let position_count = if moved.is_empty() { 1 } else { self.max_runs - self.run_count };
-        let positions = 1..=u32::try_from(position_count).unwrap_or(u32::MAX);
-        let end = run_in_order(positions, &mut vec![(); self.jobs], run, |(trial, has_fired)| {
-            for (in_any_run, in_this_run) in progress.has_fired.iter_mut().zip(&has_fired) {
-                *in_any_run |= in_this_run;
+        let protocol = self.protocol;
+        let Scan { scenario, anchors, positions, .. } = scan;
+        let run = |(): &mut (), position| Some(run_at(protocol, scenario, anchors, moved, position));
+        let affordable = wanted.take(usize::try_from(runs_left).unwrap_or(usize::MAX));
+        let end = run_in_order(affordable, &mut vec![(); self.jobs], run, |(trial, hit)| {
+            for (in_any_run, in_this_run) in positions.iter_mut().zip(&hit) {
+                *in_any_run = in_any_run.or(*in_this_run);
             }
-            let has_more_steps = moved.iter().any(|index| has_fired[*index]);
             self.count(&trial);
-            let is_done = !has_more_steps || self.best.finding == Finding::Fail;
+
+            let is_past_end =
+                matches!(direction, Direction::UpFrom(_)) && moved.iter().all(|index| hit[*index].is_none());
+            let is_done = is_past_end || self.best.finding == Finding::Fail;
             if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        progress.is_cut_short |= end.is_none();
+        scan.is_cut_short |= end.is_none() && runs_left < count;
     }
+}
+
+/// Runs a scenario whose `moved` faults wait for the step at this position of their tasks. Also returns the
+/// position that each fault has hit.
+fn run_at(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    anchors: &[AnchoredFault],
+    moved: &[usize],
+    position: u32,
+) -> (Trial, Vec<Option<u32>>) {
+    let mut aims = Vec::from_iter(anchors.iter().map(|saved| (saved, saved.to_anchor())));
+    for index in moved {
+        aims[*index].1 = Anchor { step: None, number: position, ..anchors[*index].to_anchor() };
+    }
+    let mut answers = Answers::default();
+    let run = run_anchored(protocol, scenario, &aims, &mut answers);
+
+    // A failure must repeat from its plain times, and its report needs the stories of such a run.
+    let mut trial = match run.summary.verdict {
+        Verdict::Fail => Trial::run(protocol, run.scenario),
+        Verdict::Pass | Verdict::Unknown => Trial::new(protocol, run.scenario, answers.into_run(run.summary)),
+    };
+    // Without one of its faults, a run that passes says nothing about the bug.
+    if trial.finding != Finding::Fail && run.positions.contains(&None) {
+        trial.finding = Finding::NoVerdict;
+    }
+    (trial, run.positions)
 }
 
 /// Returns the anchors of a saved failure whose faults are still there. `None` for a file without that key.

@@ -47,11 +47,10 @@ fn shrink_lost_order() -> Option<Workspace> {
 }
 
 #[test]
-fn a_fault_follows_its_request_to_another_server_and_another_time() {
+fn a_fault_follows_its_request_to_another_server_and_a_later_time() {
     let Some(workspace) = shrink_lost_order() else { return };
     let small: Value = serde_json::from_str(&workspace.read("small.json")).unwrap();
-    // A request that must first connect has other steps, so those that open the connection stay.
-    assert!(small["operations"].as_array().unwrap().len() <= 3, "{small}");
+    assert_eq!(small["operations"].as_array().unwrap().len(), 1, "{small}");
     assert_eq!(small["faults"][0]["fault"], json!({"kill": ["app0"]}));
 }
 
@@ -73,7 +72,7 @@ fn the_second_candidate_keeps_the_request_with_which_the_cited_client_connects()
 #[test]
 fn regress_first_moves_the_fault_of_a_service() {
     let Some(workspace) = shrink_lost_order() else { return };
-    let slower = run(&workspace, "regress small.json --env GREETINGS=25 --json");
+    let slower = run(&workspace, "regress small.json --env GREETINGS=5 --json");
     assert_eq!(slower.code, 1, "{slower:?}");
     assert!((1..=7).contains(&slower.json()["files"][0]["neighbours"].as_u64().unwrap()), "{slower:?}");
 

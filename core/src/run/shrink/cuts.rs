@@ -3,7 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use super::TINY_SCENARIO;
 use super::clues::Clues;
+use super::costly_times::without_idle_time;
+use super::earlier::advance_faults;
 use super::episode::{Extent, to_episode};
 use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
 use crate::base::sort::ColdSort as _;
@@ -26,6 +29,8 @@ pub(super) enum Cut {
     Aims,
     /// Keeps only an [episode](to_episode).
     Episode(Extent),
+    /// Takes all [idle time](without_idle_time) out of a scenario that has few requests and faults.
+    IdleTime,
     /// Keeps only the cited requests, and ends the storm after them.
     CitedAndShort,
     /// Keeps only the cited requests, with the whole storm.
@@ -43,7 +48,7 @@ pub(super) enum Cut {
     /// Keeps only the cited requests, and this many before and after each beginning and end of a fault.
     /// Ends the storm after them.
     NearFaults(usize),
-    /// Moves the last `count` faults to an earlier file operation like the one that they follow, and shortens
+    /// Moves the last `count` faults to an earlier step like the one that they follow, and shortens
     /// the storm by as much.
     Earlier { count: usize, skipped: usize },
 }
@@ -51,7 +56,7 @@ pub(super) enum Cut {
 impl Cut {
     /// Returns whether the cut rests on no evidence.
     pub(super) fn is_guess(self) -> bool {
-        matches!(self, Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_))
+        matches!(self, Cut::IdleTime | Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_))
     }
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
@@ -68,6 +73,8 @@ impl Cut {
         let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
         let cut = match self {
             Cut::Aims => return with_exact_aims(scenario, clues),
+            Cut::IdleTime if step_count(scenario) > TINY_SCENARIO => return None,
+            Cut::IdleTime => return without_idle_time(scenario),
             Cut::Episode(extent) => to_episode(scenario, clues, extent)?,
             Cut::CitedAndShort | Cut::Cited if !clues.has_citations => return None,
             _ if self.is_guess() && step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
@@ -91,7 +98,7 @@ impl Cut {
             }
             Cut::NearFaults(count) => until_violation(near_faults(scenario, clues, count)?),
             Cut::Earlier { count, skipped } => {
-                clues.record.landmarks.advance_faults(scenario, count, skipped)?
+                advance_faults(scenario, &clues.record.structural_steps, count, skipped)?
             }
             Cut::AtViolation => until_violation(scenario.clone()),
             Cut::Beginning(n) => {

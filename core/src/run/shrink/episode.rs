@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::aims::with_anchors;
+use super::aims::{Counting, is_counted_from_end, with_anchors};
 use super::clues::Clues;
 use super::times::{cut_at, end_of, load_start, map_times, round_up};
 use crate::base::sort::ColdSort as _;
@@ -25,6 +25,8 @@ const MAX_UNCITED_FAULTS: usize = 2;
 pub(super) enum Extent {
     /// The suspected requests, and the faults while they were in flight; if none began then, the next fault.
     Narrow,
+    /// The same, but the anchors count [from the end](Counting::FromEnd) of their requests.
+    Cold,
     /// Also two earlier requests, which end before any fault begins.
     /// They open connections, so that the suspects take their original path.
     Warm,
@@ -74,8 +76,14 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
     let end = round_up(request_ends.chain(fault_ends).max()?, 1);
     let episode = cut_at(&Scenario { operations: Some(operations), faults, ..scenario.clone() }, end);
 
+    let counting = if extent == Extent::Cold { Counting::FromEnd } else { Counting::FromStart };
+    let episode = with_anchors(episode, scenario, clues, counting);
+    if extent == Extent::Cold && !is_counted_from_end(&episode) {
+        return None;
+    }
+
     let advance = |time: Time| Time::ZERO + time.since(Time::ZERO + shift);
-    let mut candidate = map_times(&with_anchors(episode, scenario, clues), advance);
+    let mut candidate = map_times(&episode, advance);
     for anchor in candidate.system.as_mut()?.anchors.iter_mut().flatten() {
         anchor.fault = advance(anchor.fault);
     }

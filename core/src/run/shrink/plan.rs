@@ -1,7 +1,7 @@
 //! The order in which a round tries cuts and removes entries from lists. The settings follow.
 
 use super::cuts::Cut;
-use super::episode::Extent::{Narrow, Warm, Wide};
+use super::episode::Extent::{Cold, Narrow, Warm, Wide};
 use super::lists::Entries::{self, Cited, Uncited};
 use super::lists::Grain::{self, Coarse, Fine};
 use super::lists::List::{self, Deviations, Faults, Nodes, Operations};
@@ -64,8 +64,10 @@ const FOR_RUST_NODES: &[Step] = &[
 const FOR_PROGRAMS: &[Step] = &[
     Step::Cut(Cut::Aims),
     Step::Cut(Cut::Episode(Narrow)),
+    Step::Cut(Cut::Episode(Cold)),
     Step::Cut(Cut::Episode(Warm)),
     Step::Cut(Cut::Episode(Wide)),
+    Step::Cut(Cut::IdleTime),
     Step::Cut(Cut::CitedAndShort),
     Step::Cut(Cut::Beginning(16)),
     Step::Cut(Cut::Cited),
@@ -80,8 +82,10 @@ const FOR_PROGRAMS: &[Step] = &[
     remove(Faults, Uncited, Coarse),
     remove(Faults, Uncited, Fine),
     Step::Cut(Cut::Episode(Narrow)),
+    Step::Cut(Cut::Episode(Cold)),
     Step::Cut(Cut::Episode(Warm)),
     Step::Cut(Cut::Episode(Wide)),
+    Step::Cut(Cut::IdleTime),
     Step::Cut(Cut::Cited),
     Step::Cut(Cut::Earlier { count: 1, skipped: 0 }),
     Step::Cut(Cut::Earlier { count: 2, skipped: 0 }),

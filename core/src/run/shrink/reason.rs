@@ -1,14 +1,13 @@
 //! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as
 //! the original.
 
-use super::aims::list_anchors;
+use super::aims::{list_anchors, run_candidate};
 use super::clues::Clues;
 use super::load::may_depend_on_load;
-use super::record::RunRecord;
+use super::record::RunRecorder;
 use super::solvable::{dead_links, is_connected};
 use super::without_faults;
 use crate::base::value::Value;
-use crate::run::anchors::run_anchored;
 use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
 use crate::workload::{Metric, Verdict};
@@ -73,24 +72,24 @@ impl Symptom {
     /// Like [`run`](Symptom::run), and returns the clues of the run. One of an external program is observed,
     /// which costs it little. Faults with anchors wait for their steps.
     pub(super) fn run_with_clues(&self, protocol: &dyn Protocol, candidate: &Scenario) -> (Summary, Clues) {
-        let mut record = RunRecord::default();
+        let mut recorder = RunRecorder::default();
         let mut played_faults = None;
         let limited =
             || Scenario { max_events: candidate.max_events.min(self.max_events), ..candidate.clone() };
-        let aims = Vec::from_iter(list_anchors(candidate).iter().map(|saved| (saved, saved.to_anchor())));
+        let anchors = list_anchors(candidate);
         let summary = if candidate.program.is_none() {
             self.run(protocol, candidate)
-        } else if aims.is_empty() {
-            protocol.run(&limited(), None, Some(&mut record))
+        } else if anchors.is_empty() {
+            protocol.run(&limited(), None, Some(&mut recorder))
         } else {
-            let run = run_anchored(protocol, &limited(), &aims, &mut record);
+            let run = run_candidate(protocol, &limited(), anchors, &mut recorder);
             played_faults = Some(run.scenario.faults);
             run.summary
         };
 
         let count = candidate.operations.as_ref().map_or(0, Vec::len);
         let mut clues =
-            Clues::from_run(&summary, |index| (index < count).then_some(index)).with_record(record);
+            Clues::from_run(&summary, |index| (index < count).then_some(index)).with_record(recorder.record);
         clues.played_faults = played_faults;
         (summary, clues)
     }

@@ -1,8 +1,11 @@
-//! Records what the shrinker needs of the run of a program: the fate of each request, and the rare file
-//! operations.
+//! Records what the shrinker needs of the run of a program: the fate of each request, and the steps that
+//! change folders or cut files.
 
-use super::landmarks::Landmarks;
+use std::sync::Arc;
+
 use crate::base::time::Time;
+use crate::sim::step::roles::Roles;
+use crate::sim::step::{Clients, Step, StepEvent, StepFinder};
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -21,7 +24,15 @@ pub(in crate::run) struct Fate {
 pub(in crate::run) struct RunRecord {
     /// By the index of their operation.
     fates: Vec<Option<Fate>>,
-    pub(super) landmarks: Landmarks,
+    /// The steps that create, truncate, rename or remove a file, in their order.
+    pub(super) structural_steps: Arc<Vec<Step>>,
+}
+
+/// The observer that writes the record of a run.
+#[derive(Debug)]
+pub(in crate::run) struct RunRecorder {
+    pub(in crate::run) record: RunRecord,
+    finder: StepFinder,
 }
 
 impl RunRecord {
@@ -39,21 +50,10 @@ impl RunRecord {
     /// Returns the record with only these operations, numbered from 0.
     pub(super) fn select(&self, operations: impl Iterator<Item = usize>) -> RunRecord {
         let fates = operations.map(|operation| self.fate_of(operation)).collect();
-        RunRecord { fates, landmarks: self.landmarks.clone() }
-    }
-}
-
-impl Observer for RunRecord {
-    fn wants_logs(&self) -> bool {
-        false
+        RunRecord { fates, structural_steps: self.structural_steps.clone() }
     }
 
-    fn reset(&mut self) -> bool {
-        *self = RunRecord::default();
-        true
-    }
-
-    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+    fn note_fate(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Response(operation, ..) | TraceEvent::TimedOut(operation, ..) = *event
             && let Some(Some(fate)) = self.fates.get_mut(operation)
         {
@@ -75,8 +75,34 @@ impl Observer for RunRecord {
                     fate.may_have_effect = false;
                 }
             }
-            TraceEvent::File(node, operation) => self.landmarks.add(now, node, operation),
             _ => {}
+        }
+    }
+}
+
+impl Default for RunRecorder {
+    fn default() -> RunRecorder {
+        let finder = StepFinder::new(Roles::default(), Clients::Programs);
+        RunRecorder { record: RunRecord::default(), finder }
+    }
+}
+
+impl Observer for RunRecorder {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
+    fn reset(&mut self) -> bool {
+        *self = RunRecorder::default();
+        true
+    }
+
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        self.record.note_fate(now, event);
+        if let Some(step) = self.finder.see(now, event)
+            && matches!(step.event, StepEvent::Change(call) if call.is_structural())
+        {
+            Arc::make_mut(&mut self.record.structural_steps).push(step);
         }
     }
 }

@@ -3,6 +3,7 @@
 //! Each proposed value is smaller than the current one by some measure, so the search terminates. The settle
 //! time and the client timeout are never shortened, because every scenario fails if they are short enough.
 
+use super::costly_times::{is_worth_a_run, without_idle_time};
 use super::flows::list_shorter_flows;
 use super::lists::{targets_mut, without_references};
 use super::times::{
@@ -99,8 +100,14 @@ impl Setting {
         })
     }
 
-    /// Returns one scenario for each simpler value of this setting, the simplest first.
+    /// Returns one scenario for each simpler value of this setting that is worth a run, the simplest first.
     pub(super) fn candidates(self, scenario: &Scenario) -> Vec<Scenario> {
+        let mut candidates = self.list_simpler(scenario);
+        candidates.retain(|candidate| is_worth_a_run(scenario, candidate));
+        candidates
+    }
+
+    fn list_simpler(self, scenario: &Scenario) -> Vec<Scenario> {
         let (mut candidates, start) = (Vec::new(), load_start(scenario));
         let mut propose = |edit: &dyn Fn(&mut Scenario)| {
             let mut copy = scenario.clone();
@@ -151,10 +158,9 @@ impl Setting {
                         length.min(if max == MILLISECOND { min_gap(scenario, index) } else { max })
                     })
                 };
-                return [MILLISECOND, SHORT_GAP, Span::from_secs(1)]
-                    .into_iter()
-                    .filter_map(squeezed)
-                    .collect();
+                candidates.extend(without_idle_time(scenario));
+                candidates
+                    .extend([MILLISECOND, SHORT_GAP, Span::from_secs(1)].into_iter().filter_map(squeezed));
             }
             Setting::Gap(index) => return shrink_gap(scenario, index),
             Setting::AllTimes => {

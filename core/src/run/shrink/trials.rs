@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Mutex;
 
+use super::aims::list_anchors;
 use super::clues::Clues;
 use super::controls::has_faults;
 use super::reason::{Symptom, lost_after_wipes};
@@ -31,7 +32,9 @@ pub(super) struct Failed {
 
 /// Identifies a scenario among those of one search.
 pub(super) fn key_of(scenario: &Scenario) -> u64 {
-    stable_hash(&serde_json::to_string(scenario).expect("a scenario can be written as JSON"))
+    let json = serde_json::to_string(scenario).expect("a scenario can be written as JSON");
+    let later_counts = Vec::from_iter(list_anchors(scenario).iter().map(|anchor| anchor.later_count));
+    stable_hash(&(json, later_counts))
 }
 
 /// Returns whether a signal has ended a run, whose outcome then means nothing.

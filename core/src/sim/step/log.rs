@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::{Step, StepEvent, StepFinder, TaskClass};
+use crate::base::id::NodeId;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::Fault;
@@ -15,7 +16,7 @@ use crate::sim::script::{Anchor, AnchoredFault, TICK};
 pub(in crate::sim) const MAX_KEPT_STEPS: usize = 200_000;
 
 /// Maximum time from a step to a fault that may depend on it.
-const MAX_DELAY: Span = Span::from_millis(50);
+pub(crate) const MAX_DELAY: Span = Span::from_millis(50);
 
 /// The steps of a run, in their order.
 #[derive(Clone, Copy, Debug)]
@@ -117,7 +118,53 @@ impl StepLog<'_> {
             node: step.node,
             delay: fault.at.since(step.at),
             request: step.request,
+            later_count: self.count_later_steps(step),
         })
+    }
+
+    /// Returns how many steps follow this one in its role, if its request is as long as the median one.
+    fn count_later_steps(self, step: &Step) -> Option<usize> {
+        step.request?;
+        let repetitions = self.list_steps_of_role(self.finder.task_of(step), step.node);
+        let own = repetitions.get(&step.repetition)?;
+        let index = own.iter().position(|other| other.position == step.position)?;
+
+        let is_whole = |other: &&Step| {
+            other.task == step.task
+                && other.repetition != step.repetition
+                && matches!(other.event, StepEvent::Response(_))
+        };
+        let whole = self.steps.iter().filter(is_whole).filter_map(|other| repetitions.get(&other.repetition));
+        let mut lengths = Vec::from_iter(whole.map(Vec::len));
+        lengths.sort_unstable();
+        lengths.get(lengths.len().checked_sub(1)? / 2)?.checked_sub(index + 1)
+    }
+
+    /// Returns the anchor of the step that has as many later ones in this run as a saved step usually had.
+    pub(crate) fn find_from_end(self, saved: &AnchoredFault) -> Option<Anchor> {
+        let repetitions = self.list_steps_of_role(&saved.task, saved.node);
+        let step = repetitions.get(&saved.repetition)?.iter().nth_back(saved.later_count?)?;
+        let kind = self.finder.kind_of(step).to_owned();
+        Some(Anchor { step: Some(kind), number: step.number, ..saved.to_anchor() })
+    }
+
+    /// Returns, for each repetition of a task, the steps of the nodes that have the role of this one.
+    /// Of those with one position, it has the first.
+    fn list_steps_of_role(self, task: &str, node: NodeId) -> BTreeMap<u32, Vec<Step>> {
+        let roles = self.finder.roles();
+        let is_wanted = |step: &&Step| {
+            step.is_of_node()
+                && self.finder.task_of(step) == task
+                && roles.name_of(step.node) == roles.name_of(node)
+        };
+        let mut repetitions: BTreeMap<u32, Vec<Step>> = BTreeMap::new();
+        for step in self.steps.iter().filter(is_wanted) {
+            let steps = repetitions.entry(step.repetition).or_default();
+            if steps.last().is_none_or(|last| last.position != step.position) {
+                steps.push(*step);
+            }
+        }
+        repetitions
     }
 }
 

@@ -140,3 +140,27 @@ fn a_fault_is_anchored_to_the_latest_step_of_its_nodes_unless_that_is_long_ago()
     assert_eq!((anchor.repetition, anchor.step.as_str(), anchor.number), (2, "db receives from app", 1));
     assert_eq!(anchor.delay, Span::from_nanos(1_000_500));
 }
+
+#[test]
+fn a_step_is_found_from_the_end_of_a_request_that_must_first_connect() {
+    let events = [list_events(0, APPS[0], 100), list_events(1, APPS[0], 200)].concat();
+    let mut finder = new_finder();
+    let steps = find_steps(&mut finder, &events);
+    let kill = FaultKind::Kill(NodeSet::from_nodes([APPS[0]]));
+    let faults = [Fault { at: at(103) + Span::from_nanos(1), lasts: None, fault: kill }];
+    let [saved] = &StepLog { finder: &finder, steps: &steps }.list_anchors(&faults)[..] else { panic!() };
+    assert_eq!((saved.step.as_str(), saved.number), ("app receives from db", 1));
+
+    // Another app has one more round trip before its first query.
+    let mut events = list_events(0, APPS[1], 100);
+    let handshake = [(at(92), segment(APPS[1], DB, 91)), (at(93), segment(DB, APPS[1], 92))];
+    events[0].0 = at(90);
+    events[1].0 = at(91);
+    events[2].1 = segment(APPS[1], DB, 93);
+    events.splice(2..2, handshake);
+    let mut finder = new_finder();
+    let steps = find_steps(&mut finder, &events);
+
+    let found = StepLog { finder: &finder, steps: &steps }.find_from_end(saved).unwrap();
+    assert_eq!((found.step.as_deref(), found.number), (Some("app receives from db"), 2));
+}
