@@ -26,6 +26,8 @@ mod ci;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod client_programs;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod diagram_truth;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod diagrams;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod differential;
