@@ -3,6 +3,7 @@
 //!
 //! The builds take turns for each seed, so that the load of the machine affects them alike.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -54,6 +55,14 @@ const FIXTURES: [Fixture; 3] = [
     },
 ];
 
+/// The first failure of a hunt.
+#[derive(Clone)]
+struct Find {
+    cpu_seconds: f64,
+    /// `None` for a failure of the calibration, and for a build that names no strategy.
+    strategy: Option<String>,
+}
+
 struct Benchmark {
     folder: PathBuf,
     limit_seconds: f64,
@@ -98,6 +107,7 @@ pub fn run(programs: &[PathBuf], bugs: &[String], limit_seconds: f64) -> Result<
         format!("{} of {}", column.iter().flatten().count(), column.len())
     });
     print_row("all", "median", &columns, |column| format_times(&[find_median(column)]));
+    print_row("all", "found by", &columns, format_strategies);
     Ok(())
 }
 
@@ -119,8 +129,8 @@ fn compile_fixtures() -> Result<PathBuf> {
 }
 
 impl Benchmark {
-    /// Returns the CPU seconds until the first failure, or `None` if there is none within the limit.
-    fn hunt(&self, program: &Path, fixture: &Fixture, bug: &str, seed: u64) -> Result<Option<f64>> {
+    /// Returns the first failure, or `None` if there is none within the limit.
+    fn hunt(&self, program: &Path, fixture: &Fixture, bug: &str, seed: u64) -> Result<Option<Find>> {
         let report = self.folder.join("report.json");
         let log = self.folder.join("stderr.txt");
         let mut command = Command::new(std::path::absolute(program)?);
@@ -131,32 +141,45 @@ impl Benchmark {
             .current_dir(&self.folder)
             .stdout(File::create(&report)?)
             .stderr(File::create(&log)?);
-        let seconds = run_with_cpu_limit(&mut command, self.limit_seconds)
+        let cpu_seconds = run_with_cpu_limit(&mut command, self.limit_seconds)
             .map_err(|error| format!("{}: {error}", program.display()))?;
 
         let result: Value = serde_json::from_slice(&std::fs::read(report)?)
             .map_err(|_| format!("{command:?} has printed no report; see {}", log.display()))?;
-        Ok((result["verdict"] == "fail").then_some(seconds))
+        let strategy = result["failures"][0]["strategy"].as_str().map(str::to_owned);
+        Ok((result["verdict"] == "fail").then_some(Find { cpu_seconds, strategy }))
     }
 }
 
 /// Returns the upper median. A miss counts as longer than any time.
-fn find_median(times: &[Option<f64>]) -> Option<f64> {
-    let mut found = Vec::from_iter(times.iter().flatten().copied());
-    found.sort_by(f64::total_cmp);
-    found.get(times.len() / 2).copied()
+fn find_median(finds: &[Option<Find>]) -> Option<Find> {
+    let mut found = Vec::from_iter(finds.iter().flatten().cloned());
+    found.sort_by(|a, b| a.cpu_seconds.total_cmp(&b.cpu_seconds));
+    found.into_iter().nth(finds.len() / 2)
 }
 
-fn format_times(times: &[Option<f64>]) -> String {
-    let texts = times.iter().map(|time| time.map_or("miss".to_owned(), |seconds| format!("{seconds:.1}")));
-    Vec::from_iter(texts).join(", ")
+fn format_times(finds: &[Option<Find>]) -> String {
+    let format = |find: &Option<Find>| match find {
+        Some(find) => format!("{:.1}", find.cpu_seconds),
+        None => "miss".to_owned(),
+    };
+    Vec::from_iter(finds.iter().map(format)).join(", ")
+}
+
+/// Returns the number of finds of each strategy, such as "steps 3, swarm 1".
+fn format_strategies(finds: &[Option<Find>]) -> String {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for find in finds.iter().flatten() {
+        *counts.entry(find.strategy.as_deref().unwrap_or("no strategy")).or_default() += 1;
+    }
+    Vec::from_iter(counts.iter().map(|(name, count)| format!("{name} {count}"))).join(", ")
 }
 
 fn print_row(
     program: &str,
     bug: &str,
-    columns: &[Vec<Option<f64>>],
-    format: impl Fn(&[Option<f64>]) -> String,
+    columns: &[Vec<Option<Find>>],
+    format: impl Fn(&[Option<Find>]) -> String,
 ) {
     println!(
         "| {program} | {bug} | {} |",

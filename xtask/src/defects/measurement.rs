@@ -39,6 +39,9 @@ pub(super) struct Measurement {
     pub(super) rejected: u64,
     /// The saved run of the published failure.
     pub(super) file: Option<PathBuf>,
+    /// The strategy of that run.
+    #[serde(default)]
+    pub(super) strategy: Option<String>,
 }
 
 /// A column of a row.
@@ -98,6 +101,7 @@ impl Cell<'_> {
                     let file = self.folder.join(failure["file"].as_str().ok_or("a failure was not saved")?);
                     if self.passes_control(program, suite, row, &file)? {
                         result.file = Some(file);
+                        result.strategy = failure["strategy"].as_str().map(str::to_owned);
                     } else {
                         result.rejected += 1;
                     }

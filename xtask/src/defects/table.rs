@@ -35,11 +35,14 @@ pub(super) fn format(suite: &Suite, read: impl Fn(usize) -> Option<Measurement>)
 }
 
 fn format_search(row: &Row, measurement: &Measurement) -> String {
-    let Measurement { runs, cpu_seconds, problems, rejected, file, .. } = measurement;
+    let Measurement { runs, cpu_seconds, problems, rejected, file, strategy, .. } = measurement;
     let mut text = match file {
         Some(_) => format!("{cpu_seconds:.0} s, run {runs}"),
         None => format!("**missed** in {}", format_runs(measurement)),
     };
+    if let Some(strategy) = strategy {
+        text += &format!(", by {strategy}");
+    }
     if *rejected > 0 {
         text += &format!("; {rejected} rejected");
     }
