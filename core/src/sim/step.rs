@@ -195,7 +195,7 @@ impl Step {
         self.event != StepEvent::Invocation && self.client().is_none()
     }
 
-    /// Returns whether another step of the same run has the same kind and number, in a task of the same class.
+    /// Returns whether another step of this run has the same kind and number, in a task of the same class.
     pub fn has_name_of(&self, other: &Step) -> bool {
         (self.class, self.kind, self.number) == (other.class, other.kind, other.number)
     }
