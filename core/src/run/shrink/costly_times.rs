@@ -51,6 +51,7 @@ fn is_much_shorter((old, new): (&Fault, &Fault)) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scenario::document::Document;
 
     /// Returns a system with one request, and one kill that begins at 0 s.
     fn to_system(request_at: &str, kill_for: &str) -> Scenario {
@@ -63,7 +64,7 @@ mod tests {
             "faults": [{"at": "0s", "for": kill_for, "fault": {"kill": ["n0"]}}],
             "system": {},
         });
-        serde_json::from_str(&scenario.to_string()).unwrap()
+        Document::parse("a system", &scenario.to_string()).unwrap().root().read().unwrap()
     }
 
     #[test]
