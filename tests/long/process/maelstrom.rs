@@ -101,7 +101,10 @@ fn mistakes_that_maelstrom_refuses_are_reported_with_their_effect() {
         "{output:?}"
     );
     assert!(output.contains("more like this, also by n"), "{output:?}");
-    assert!(output.contains(":info-count 1"), "nobody knows whether it happened: {output:?}");
+    let has_only_unknown_outcomes = output.contains(":ok-count 0,")
+        && output.contains(":fail-count 0,")
+        && !output.contains(":info-count 0");
+    assert!(has_only_unknown_outcomes, "{output:?}");
 }
 
 #[test]
