@@ -23,7 +23,7 @@ pub struct AnchoredRun {
     pub summary: Summary,
     /// For each of the given anchors, the position of its step among all of its task, if that step has come.
     pub positions: Vec<Option<u32>>,
-    /// It has the steps of the run.
+    /// The driver of the run, which has kept its steps.
     pub(super) driver: SharedDriver,
 }
 

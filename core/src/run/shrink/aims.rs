@@ -79,8 +79,7 @@ pub(super) fn is_counted_from_end(candidate: &Scenario) -> bool {
 /// Runs a candidate of the shrinker, whose faults wait for the steps of these anchors.
 ///
 /// If an anchor counts from the end of its request, a run without the faults first shows which step that is.
-/// That run is the result if the count from the start names the same steps, since another candidate has
-/// those.
+/// If both counts name the same steps, an earlier candidate has tried them, so that first run is the result.
 pub(super) fn run_candidate(
     protocol: &dyn Protocol,
     candidate: &Scenario,

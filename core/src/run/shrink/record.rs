@@ -1,5 +1,5 @@
 //! Records what the shrinker needs of the run of a program: the fate of each request, and the steps that
-//! change folders or cut files.
+//! create, truncate, rename or remove a file.
 
 use std::sync::Arc;
 
