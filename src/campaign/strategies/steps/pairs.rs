@@ -152,7 +152,12 @@ impl Rules<'_> {
                     .rposition(|other| is_sending(other) && other.at < steps[steps.len() - 1].at)
                     .or(before_sending)
             }
-            StepFault::Delay if has(NemesisKind::Partition) => before_sending,
+            // Only a step of the sender shows which node of its role will respond.
+            StepFault::Delay if has(NemesisKind::Partition) => {
+                let is_of_sender =
+                    |other: &Step| other.at < arrival.sent && PacketHost::Node(other.node) == arrival.src;
+                steps.iter().rposition(is_of_sender).or(before_sending)
+            }
             // Without an earlier step, the fault meets the same message of the next repetition.
             StepFault::Duplicate if has(NemesisKind::Flaky) && is_whole && is_between_nodes => {
                 before_sending.or(Some(steps.len() - 1))
@@ -270,6 +275,10 @@ impl Aim<'_> {
             |host| if let PacketHost::Node(node) = host { Some(self.list_role(roles, node)) } else { None };
         let senders = to_role(src);
         let receivers = to_role(dst);
+        // If another node triggers the fault, any node of the role may be the one that deals with the client.
+        let to_served = |role: NodeSet| {
+            if step.node == trigger { NodeSet::from_nodes(role.iter().next()) } else { role }
+        };
         Some(match (fault, senders, receivers) {
             (StepFault::Reset, Some(senders), receivers) => {
                 let mut reset = self.scope.connections_of(senders.iter().next()?)?;
@@ -280,10 +289,10 @@ impl Aim<'_> {
                 FaultKind::Reset(reset)
             }
             (StepFault::Delay, Some(nodes), None) => {
-                FaultKind::CutClients(ClientCut::new(nodes, Direction::Responses))
+                FaultKind::CutClients(ClientCut::new(to_served(nodes), Direction::Responses))
             }
             (StepFault::Delay, None, Some(nodes)) => {
-                FaultKind::CutClients(ClientCut::new(nodes, Direction::Requests))
+                FaultKind::CutClients(ClientCut::new(to_served(nodes), Direction::Requests))
             }
             (StepFault::Delay, Some(senders), Some(receivers)) => {
                 // If another node triggers it, any node of the role may be the sender.
