@@ -24,7 +24,7 @@ pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
-pub use crate::run::anchors::{AnchoredRun, run_anchored};
+pub use crate::run::anchors::{AnchoredRun, find_anchors, run_anchored};
 pub use crate::run::determinism::find_differing_event;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
 pub use crate::run::explore::recovery::can_crash_in_recovery;
@@ -54,6 +54,7 @@ pub use crate::run::supervision::report::{StuckHandler, report_stuck_handlers_wi
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::variation::{describe_variation, list_needed_variation, rare_path_uses};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
+pub use crate::scenario::anchors::{ANCHORS_KEY, read_anchors, with_anchors};
 use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
 pub use crate::scenario::names::{is_usable_name, with_node_names};

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rumormill_core::internal::{FaultEffect, fault_effects};
+use rumormill_core::internal::{AnchoredFault, FaultEffect, fault_effects};
 
 use super::hunt_result::Finding;
 use super::known::{Sorter, format_entry, hide_known_failures};
@@ -69,6 +69,8 @@ pub(crate) struct FailedRun {
     pub(super) count: u64,
     /// With all requests and faults.
     pub(super) scenario: Scenario,
+    /// The anchors in the summary of the run.
+    pub(super) anchors: Option<Vec<AnchoredFault>>,
     /// What the shrinker needs of the run. Without it, the run is repeated.
     pub(super) observed: Option<Arc<ObservedRun>>,
     /// The strategy of its seed, if it is the run of a hunt.
@@ -89,6 +91,7 @@ impl FailedRun {
             faults: list_effective_groups(&scenario, summary),
             count: 1,
             scenario,
+            anchors: summary.programs.anchors.clone(),
             observed: None,
             strategy: None,
         }
@@ -244,7 +247,7 @@ impl Examiner<'_> {
     }
 
     fn save_and_shrink(&self, run: &FailedRun, examined: &mut Examined) -> Finding {
-        let file = match save_failure_of_hunt(self.sorter.subject, &run.scenario, self.folder) {
+        let file = match save_failure_of_hunt(self.sorter.subject, run, self.folder) {
             Ok(file) => file.path,
             Err(failure) => {
                 examined.status = Err(failure);

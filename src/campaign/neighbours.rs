@@ -1,7 +1,7 @@
 //! Searches the neighbourhood of a saved failure: the same requests and faults, with other timing and other
 //! random draws.
 //!
-//! The faults of a system first go to [their steps](anchored). Then the search adds pauses, to find out how
+//! The faults first go to [their steps](anchored). Then the search adds pauses, to find out how
 //! much time the program needs now, and alternates between moving one fault to something that the program
 //! does, and drawing all timing at random. The order of the neighbours depends on no clock and no number of
 //! threads. Only for a system whose file has no anchors, real time decides by default how many of them are
@@ -10,7 +10,7 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::{WarningKind, WarningTopic};
+use rumormill_core::internal::{AnchoredFault, WarningKind, WarningTopic};
 
 use super::progress::{ProgressBar, ProgressOutput, now};
 use super::tally::{RunOutcome, Tally};
@@ -31,6 +31,7 @@ mod moves;
 mod pauses;
 mod trial;
 
+use anchored::Reach;
 use moves::{Moments, list_places, move_fault, with_longer_waits};
 use pauses::Step;
 pub(crate) use trial::{AnsweredRun, Finding, Trial};
@@ -48,10 +49,10 @@ const EVENTS_OF_RUST_NODES: u64 = 30_000_000;
 const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
 const MIN_RUNS_OF_SYSTEM: u64 = 20;
 
-/// The default limit for the runs in which faults go to steps.
+/// The default limit for the runs in which the faults of a system go to steps.
 const MAX_ANCHORED_RUNS: u64 = 500;
 
-/// The default number of further neighbours if a file that may have anchors lacks one, or has no faults.
+/// The default number of further neighbours if a system's file has anchors, but not for every fault.
 const UNANCHORED_RUNS: u64 = 100;
 
 /// Number of places to which the faults of a system are moved before pauses are tried.
@@ -108,20 +109,23 @@ impl<'a> Search<'a> {
     pub(crate) fn run(
         protocol: &'a dyn Protocol,
         best: Trial,
+        anchors: Option<Vec<AnchoredFault>>,
         wanted_runs: Option<u64>,
         jobs: usize,
         output: ProgressOutput,
     ) -> Search<'a> {
-        let anchors = anchored::list_anchors(&best.scenario);
         let is_timed = wanted_runs.is_none() && best.scenario.system.is_some() && anchors.is_none();
         let time_limit = is_timed.then_some(TIME_FOR_SYSTEM);
         let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
         let known = IndexSet::from_iter([stable_hash(&best.scenario)]);
         let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
         let affordable = events / best.summary.counters.events.max(1);
-        let max_runs = match anchors {
-            Some(_) if wanted_runs != Some(0) => wanted_runs.unwrap_or(0).max(MAX_ANCHORED_RUNS),
-            Some(_) | None => wanted_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1)),
+        let usual_runs = wanted_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1));
+        let reach = if best.scenario.system.is_some() { Reach::AllSteps } else { Reach::NearSteps };
+        let anchors = anchors.filter(|_| usual_runs > 0);
+        let max_runs = match reach {
+            Reach::AllSteps if anchors.is_some() => wanted_runs.unwrap_or(0).max(MAX_ANCHORED_RUNS),
+            Reach::AllSteps | Reach::NearSteps => usual_runs,
         };
         let mut search = Search {
             protocol,
@@ -142,9 +146,12 @@ impl<'a> Search<'a> {
         };
         let saved = search.best.clone();
         if let Some(anchors) = anchors {
-            let has_aimed_all =
-                !anchors.is_empty() && max_runs > 0 && search.try_anchors(&saved.scenario, &anchors);
-            let further_runs = if has_aimed_all { MIN_RUNS_OF_SYSTEM } else { UNANCHORED_RUNS };
+            let has_aimed_all = search.try_anchors(&saved.scenario, anchors, reach);
+            let further_runs = match reach {
+                Reach::AllSteps if has_aimed_all => MIN_RUNS_OF_SYSTEM,
+                Reach::AllSteps => UNANCHORED_RUNS,
+                Reach::NearSteps => usual_runs,
+            };
             search.max_runs = wanted_runs.unwrap_or(search.run_count + further_runs).max(search.run_count);
         }
         search.try_neighbours(saved);
@@ -226,6 +233,7 @@ impl<'a> Search<'a> {
     fn count(&mut self, trial: &Trial) {
         self.run_count += 1;
         if let Some(progress) = &mut self.progress {
+            progress.set_total(self.max_runs);
             progress.show(self.run_count.min(self.max_runs), None);
         }
         // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.

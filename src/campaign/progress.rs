@@ -71,6 +71,11 @@ impl ProgressBar {
         bar
     }
 
+    /// Changes the number at which the runs end.
+    pub(crate) fn set_total(&mut self, total: u64) {
+        self.total = Some(total);
+    }
+
     /// Redraws the line, at most once per [`REDRAW_INTERVAL`].
     pub(crate) fn show(&mut self, done: u64, failures: Option<u64>) {
         if matches!(self.line.output, ProgressOutput::Silent) {

@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use rumormill_core::internal::{SystemChoices, Timeline, add_neighbours};
+use rumormill_core::internal::{AnchoredFault, SystemChoices, Timeline, add_neighbours};
 
 use super::findings::save::{save_failing_scenario, with_identity};
 use super::neighbours::{AnsweredRun, Finding, Search, Trial};
@@ -39,6 +39,14 @@ pub(crate) struct Retester {
     pub(crate) saving: Mutex<()>,
 }
 
+/// What the file of a failure says about its run, besides the scenario.
+pub(crate) struct SavedRun {
+    /// The types of requests that have succeeded.
+    pub(crate) served_types: Option<Vec<String>>,
+    /// The steps after which its faults began.
+    pub(crate) anchors: Option<Vec<AnchoredFault>>,
+}
+
 /// The run that decides about a saved failure: its own, or the neighbour that shows the most.
 pub(crate) struct Retest {
     pub(crate) scenario: Scenario,
@@ -68,14 +76,13 @@ pub(crate) struct Neighbours {
 
 impl Retester {
     /// Tests the failure with this `name`. `logged` makes its own run, and is the subject's protocol with the
-    /// user's logs attached. `saved_types` are the types of requests that succeeded in the saved run, if the
-    /// file has them.
+    /// user's logs attached.
     pub(crate) fn retest(
         &self,
         subject: Subject,
         logged: &'static dyn Protocol,
         saved: &Scenario,
-        saved_types: Option<&[String]>,
+        saved_run: SavedRun,
         name: &str,
     ) -> Result<Retest, Failure> {
         let scenario = Scenario { expect: expect_pass(&saved.expect), ..saved.clone() };
@@ -87,7 +94,7 @@ impl Retester {
         if has_failed || !has_neighbours(&scenario) {
             return Ok(Retest { scenario, summary: run.summary, timeline, neighbours: None });
         }
-        self.try_neighbours(subject, scenario, run, saved_types.map(<[String]>::to_vec), name)
+        self.try_neighbours(subject, scenario, run, saved_run, name)
     }
 
     fn run_interruptible<T: Send + 'static>(
@@ -102,7 +109,7 @@ impl Retester {
         subject: Subject,
         saved: Scenario,
         run: AnsweredRun,
-        saved_types: Option<Vec<String>>,
+        saved_run: SavedRun,
         name: &str,
     ) -> Result<Retest, Failure> {
         // Bounds, and a limit of events, were written for one timing.
@@ -113,14 +120,14 @@ impl Retester {
         let (search, timeline, unserved_type) = self.run_interruptible(move || {
             let saved = explicit(protocol, &saved);
             let first = Trial::new(protocol, saved.clone(), run);
-            let search = Search::run(protocol, first, max_neighbours, jobs, progress);
+            let search = Search::run(protocol, first, saved_run.anchors, max_neighbours, jobs, progress);
             let Trial { scenario, summary, finding, .. } = &search.best;
             if *finding == Finding::Fail {
                 let timeline = tracing::record_timeline(protocol, scenario, summary);
                 return (search, timeline, None);
             }
             let served = search.served_types.clone();
-            (search, None, find_unserved_type(protocol, &saved, saved_types.as_deref(), served))
+            (search, None, find_unserved_type(protocol, &saved, saved_run.served_types.as_deref(), served))
         })?;
         let unreached_count = search.find_unreached_count();
         let Search { best, as_saved, run_count, has_untried_steps, tally, .. } = search;
@@ -134,7 +141,8 @@ impl Retester {
                 ..scenario.clone()
             };
             let _saving = lock(&self.saving);
-            file = Some(save_failing_scenario(subject, &with_identity(near, &summary)));
+            let anchors = summary.programs.anchors.as_deref();
+            file = Some(save_failing_scenario(subject, &with_identity(near, &summary), anchors));
         }
         Ok(Retest {
             scenario,

@@ -4,6 +4,8 @@
 use std::io::Write;
 use std::path::Path;
 
+use rumormill_core::internal::with_anchors;
+
 use super::load::{Overrides, load, load_document, read_scenario};
 use super::tested_program::note_unused;
 use super::{CliResult, Failure, print, system_file};
@@ -72,7 +74,11 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         }
         loaded => loaded?,
     };
-    let document = with_program(to_document(&loaded.scenario)?, loaded.saved_program.as_ref());
+    let mut document = to_document(&loaded.scenario)?;
+    if let Some(anchors) = &loaded.anchors {
+        document = with_anchors(document, anchors);
+    }
+    let document = with_program(document, loaded.saved_program.as_ref());
     print(out, &document.root().pretty())?;
     Ok(0)
 }

@@ -5,7 +5,9 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use rumormill_core::internal::{NodeLabels, SavedProgram, SystemChoices, show_role_names, with_role_names};
+use rumormill_core::internal::{
+    AnchoredFault, NodeLabels, SavedProgram, SystemChoices, read_anchors, show_role_names, with_role_names,
+};
 
 use super::output_paths::ReservedFile;
 use super::{Exit, Failure, builtin, shell_words, system_file, tested_program};
@@ -162,6 +164,8 @@ pub(super) struct LoadedScenario<'a> {
     pub(super) saved_program: Option<SavedProgram>,
     /// What a scenario that was saved from a run of a system file says about the file at that time.
     pub(super) saved_system: Option<SystemChoices>,
+    /// The value of the key `anchors`.
+    pub(super) anchors: Option<Vec<AnchoredFault>>,
     /// The arguments that load the same scenario again: the path, `--seed N`, and any `--set` and `--bytes`.
     pub(super) arguments: Vec<String>,
     /// Says which column of the graph was taken for the latencies, if that is a guess.
@@ -377,6 +381,7 @@ fn load_with<'a>(
         let hint = cause.and_then(|assignment| suggest_full_key(protocols, &document, assignment));
         Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
+    let anchors = read_anchors(with_names.as_deref().unwrap_or(&document));
     let Some(registry_entry) = protocols.find(&scenario.protocol.name) else {
         let name = &scenario.protocol.name;
         let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");
@@ -409,6 +414,7 @@ fn load_with<'a>(
         overridden,
         saved_program,
         saved_system,
+        anchors,
         labels,
         arguments,
         latency_guess,

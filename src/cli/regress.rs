@@ -30,7 +30,7 @@ use crate::campaign::findings::save::sanitize_file_name;
 use crate::campaign::known::excuse_known_failures;
 use crate::campaign::neighbours::Finding;
 use crate::campaign::progress::{ProgressOutput, now};
-use crate::campaign::regression::{Neighbours, Retest, Retester};
+use crate::campaign::regression::{Neighbours, Retest, Retester, SavedRun};
 use crate::campaign::runner::{Batch, BatchEnd};
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
@@ -75,7 +75,8 @@ pub(super) struct Args {
     #[arg(long, help_heading = super::EFFORT)]
     fail_fast: bool,
     /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its
-    /// run is long). A failure of a system file gets at least the runs that its steps need, unless N is 0.
+    /// run is long, besides those that aim its faults at steps). A failure of a system file gets at least
+    /// the runs that its steps need, unless N is 0.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
     neighbours: Option<u64>,
     /// Number of threads (default: number of cores).
@@ -347,8 +348,11 @@ impl Regression<'_> {
         let logs = self.logs.with_label(name, &format!("{}-{stem}", index + 1));
         let subject = excuse_known_failures(loaded.subject());
         let protocol = logs.attach(subject.protocol, LoggedRuns::OneSeed);
-        let served = loaded.saved_system.as_ref().and_then(|saved| saved.served.as_deref());
-        let retest = self.retester.retest(subject, protocol, &loaded.scenario, served, &stem)?;
+        let saved_run = SavedRun {
+            served_types: loaded.saved_system.as_ref().and_then(|saved| saved.served.clone()),
+            anchors: loaded.anchors.clone(),
+        };
+        let retest = self.retester.retest(subject, protocol, &loaded.scenario, saved_run, &stem)?;
 
         let mut result = FileResult {
             subject: Some(loaded.scenario.protocol_or_program().to_owned()),

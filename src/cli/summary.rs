@@ -329,5 +329,9 @@ fn save_first_failure(
         _ => None,
     };
     let program = loaded.subject().to_saved_program().or_else(|| tested_program::program_of(sweep.base));
-    Ok(save::save_failure_of_program(protocol, &scenario, program.as_ref())?.path)
+    // A sweep keeps no steps.
+    let has_faults = scenario.nemesis.is_some() || !scenario.faults.is_empty();
+    let must_repeat = has_faults && loaded.subject().program.is_some();
+    let anchors = if must_repeat { protocol.run_without_digest(&scenario).programs.anchors } else { None };
+    Ok(save::save_failure_of_program(protocol, &scenario, anchors.as_deref(), program.as_ref())?.path)
 }

@@ -13,7 +13,6 @@ use serde_json::{Value, json};
 
 use super::load::read_bytes;
 use super::{Exit, Failure, print_note, regress};
-use crate::base::id::NodeId;
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Span;
@@ -266,12 +265,6 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     choices.final_requests = saved.final_requests;
     choices.load_arguments = saved.load_arguments;
     choices.failure = saved.failure;
-    choices.anchors = saved.anchors;
-    for anchor in choices.anchors.iter_mut().flatten() {
-        let name = saved_names.get(anchor.node.index());
-        let index = names.iter().position(|other| Some(other) == name);
-        anchor.node = index.map_or(anchor.node, |index| NodeId(index as u32));
-    }
     choices.strict_disk = saved.strict_disk;
     choices.separate_changes = saved.separate_changes;
     // A saved scenario leaves out the keys that have the defaults of scenarios.

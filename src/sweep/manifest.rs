@@ -225,12 +225,13 @@ fn format_vary(vary: &[Vary]) -> String {
 }
 
 /// Keys of a scenario that cannot change the outcome of a run.
-const IGNORED_KEYS: [&str; 9] = [
+const IGNORED_KEYS: [&str; 10] = [
     "$schema",
     "format",
     "name",
     "about",
     "tested_program",
+    "anchors",
     "seed",
     "expect.verdict",
     "expect.digest",

@@ -96,7 +96,7 @@ fn regress_finds_the_step_of_a_saved_fault_after_the_program_has_changed() {
     .json();
     let file = result["failures"][0]["file"].as_str().unwrap();
     let saved: Value = serde_json::from_str(&workspace.read(file)).unwrap();
-    assert!(saved["system"]["anchors"].as_array().unwrap().len() > 1, "{saved}");
+    assert!(saved["anchors"].as_array().unwrap().len() > 1, "{saved}");
 
     let small = run(&workspace, &format!("shrink {file} {options} --budget 3runs --out small.json"));
     let saved: Value = serde_json::from_str(&workspace.read("small.json")).unwrap();
@@ -118,7 +118,7 @@ fn regress_finds_the_step_of_a_saved_fault_after_the_program_has_changed() {
 
     // A fault whose step never comes proves nothing, although each run without it passes.
     let mut stale = saved.clone();
-    stale["system"]["anchors"][0]["task"] = "gone".into();
+    stale["anchors"][0]["task"] = "gone".into();
     stale["faults"][0]["fault"] = serde_json::json!({ "full_disk": { "nodes": ["app0"] } });
     workspace.write("stale.json", stale.to_string());
     assert_says(

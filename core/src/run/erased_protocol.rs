@@ -12,6 +12,7 @@ use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
 use crate::sim::reactive::steering::Steering;
+use crate::sim::step::Clients;
 use crate::sim::{Observer, WhenBusy};
 use crate::watch::log_sink::{LogObserver, LogSink};
 
@@ -132,6 +133,12 @@ pub trait Protocol: Sync {
     /// share nothing with that.
     #[doc(hidden)]
     fn announce_comparison(&self, _scenario: &Scenario) {}
+
+    /// Returns where its clients are, which decides what the steps of a request are.
+    #[doc(hidden)]
+    fn locate_clients(&self) -> Clients {
+        Clients::Simulated
+    }
 
     /// Returns whether [`run`](Protocol::run) itself reports the histories of lost values.
     #[doc(hidden)]

@@ -45,7 +45,7 @@ pub use reason::Reason;
 pub use solvable::Reference;
 pub(super) use solvable::dead_links;
 
-use aims::Counting;
+use aims::{Candidate, Counting};
 use clues::Clues;
 use cuts::Cut;
 use plan::{ListPass, Step, plan_for};
@@ -71,7 +71,7 @@ pub struct Shrinker {
     /// Whether the current round has changed anything.
     has_progressed: bool,
     /// The proposed scenario, until it is accepted or rejected.
-    candidate: Option<Scenario>,
+    candidate: Option<Candidate>,
     /// Whether `candidate` only ends `smallest` at its violation, and so does not belong to `pass`.
     is_trimming: bool,
     /// Number of candidates accepted or rejected so far.
@@ -132,12 +132,11 @@ impl Shrinker {
         Shrinker::with_clues(failing, Clues::default(), roles)
     }
 
-    fn with_clues(mut failing: Scenario, clues: Clues, roles: Option<RoleLayout>) -> Shrinker {
+    fn with_clues(failing: Scenario, clues: Clues, roles: Option<RoleLayout>) -> Shrinker {
         assert!(
             failing.operations.is_some() && failing.nemesis.is_none(),
             "a scenario can only be shrunk with its operations and faults written out"
         );
-        aims::remove_anchors(&mut failing);
         let mut shrinker = Shrinker {
             smallest: failing,
             clues,
@@ -169,7 +168,7 @@ impl Shrinker {
 
     /// Returns the next scenario to test, or `None` at the fixed point.
     pub fn candidate(&self) -> Option<&Scenario> {
-        self.candidate.as_ref()
+        self.candidate.as_ref().map(|candidate| &candidate.scenario)
     }
 
     /// Reports that the candidate fails for the same reason. It becomes the smallest scenario.
@@ -183,7 +182,7 @@ impl Shrinker {
     /// Accepts the candidate, whose run has given these clues.
     fn accept_with(&mut self, clues: Clues) {
         let candidate = self.candidate.take().expect("there is a candidate");
-        self.smallest = aims::as_played(&candidate, &clues);
+        self.smallest = aims::as_played(&candidate.scenario, &clues);
         self.clues = clues;
         self.decided_count += 1;
         self.has_progressed = true;
@@ -238,14 +237,14 @@ impl Shrinker {
                     let positions = list.positions(&self.smallest, &self.clues, entries);
                     if *start < positions.len() {
                         let chunk = &positions[*start..start.saturating_add(*chunk_len).min(positions.len())];
-                        self.propose_or_skip(list.without(&self.smallest, chunk));
+                        self.propose_or_skip(list.without(&self.smallest, chunk).map(Candidate::from));
                     } else if let Some(shorter) = grain.next_chunk_len(*chunk_len, positions.len()) {
                         (*chunk_len, *start) = (shorter, 0);
                     } else {
                         self.next_pass();
                     }
                 }
-                ShrinkPass::Setting { candidates, .. } => match candidates.next() {
+                ShrinkPass::Setting { candidates, .. } => match candidates.next().map(Candidate::from) {
                     Some(candidate) => self.candidate = Some(candidate),
                     None => self.next_pass(),
                 },
@@ -254,13 +253,13 @@ impl Shrinker {
         }
     }
 
-    fn propose_or_skip(&mut self, candidate: Option<Scenario>) {
-        let candidate = candidate.filter(|candidate| candidate.has_all_roles(self.roles.as_ref()));
-        if candidate.is_none() {
+    fn propose_or_skip(&mut self, candidate: Option<Candidate>) {
+        self.candidate = candidate
+            .filter(|candidate| candidate.scenario.has_all_roles(self.roles.as_ref()))
+            .map(|candidate| candidate.with_anchors(&self.smallest, &self.clues, Counting::FromStart));
+        if self.candidate.is_none() {
             self.skip();
         }
-        self.candidate = candidate
-            .map(|candidate| aims::with_anchors(candidate, &self.smallest, &self.clues, Counting::FromStart));
     }
 
     /// Advances through the plan, and then through the settings.

@@ -6,6 +6,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::anchors::find_anchors;
 use super::neighbours::add_neighbours;
 use super::panics::QuietThread;
 use super::variation::list_needed_variation;
@@ -14,6 +15,8 @@ use crate::base::hash::hash_of;
 use crate::base::text::{escape_invisible, printable, shell_word, truncate_chars};
 use crate::base::time::Time;
 use crate::scenario::Scenario;
+use crate::scenario::anchors::with_anchors;
+use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
@@ -43,7 +46,7 @@ pub(super) fn describe_failure(
     let (test, explanation) = (file.regression_test(node_type), explain(protocol, scenario, summary));
     let needs = list_needed_variation(protocol, scenario, summary);
     let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
-    format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
+    format!("{test}\n{explanation}\n{needs}{}", file.with_anchors(protocol, scenario).save(&[REGRESS, VIEW]))
 }
 
 /// Returns the diagram of a run, and its verdict with a sentence.
@@ -105,6 +108,13 @@ pub(super) struct ScenarioFile {
 impl ScenarioFile {
     pub(super) fn new(json: String) -> ScenarioFile {
         ScenarioFile { name: format!("run_{:08x}", hash_of(&json) as u32), json }
+    }
+
+    /// Returns the file with the anchors of its scenario. The printed test omits them: it cannot aim faults.
+    fn with_anchors(self, protocol: &dyn Protocol, scenario: &Scenario) -> ScenarioFile {
+        let document = Document::parse(&self.name, &self.json).expect("a serialized scenario is valid JSON");
+        let json = with_anchors(document, &find_anchors(protocol, scenario, None)).root().pretty();
+        ScenarioFile { json, ..self }
     }
 
     /// Returns the scenario as a raw string of Rust.

@@ -24,6 +24,7 @@ use crate::sim::network::{NetworkConfig, Profile};
 use crate::workload::has_sized_values;
 use crate::workload::load::Load;
 
+pub(crate) mod anchors;
 #[doc(hidden)]
 pub mod document;
 pub mod draw;
@@ -328,7 +329,9 @@ impl Scenario {
     pub fn read(document: &Document) -> Result<Scenario, ScenarioError> {
         let document = &*names::expand_names(document);
         let document = &*rest::expand_rest(document);
-        let mut scenario: Scenario = document.get("").expect("the root of a document always exists")?;
+        let document = &*anchors::without_anchors(document)?;
+        let root = document.get("").expect("the root of a document always exists");
+        let mut scenario: Scenario = root.map_err(anchors::offer_key)?;
         if document.root().child("timeout").is_none_or(Item::is_null) {
             scenario.timeout = scenario.default_timeout();
         }

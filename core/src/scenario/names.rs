@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::anchors::ANCHORS_KEY;
 use super::document::Document;
 use super::roles::parse_roles;
 use crate::base::id::{NodeId, NodeSet};
@@ -42,7 +43,7 @@ pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
     }
     let mut document = Cow::Borrowed(document);
     if !meanings.is_empty() {
-        let paths = [vec!["regions.nodes".to_owned(), "edges".to_owned()], list_operation_nodes(&document)];
+        let paths = [vec!["regions.nodes".to_owned(), "edges".to_owned()], list_single_nodes(&document)];
         replace_names(&mut document, &paths.concat(), &|name| meanings.get(name).cloned());
     }
     for (role, nodes) in parse_roles(&names).into_iter().filter(|(role, _)| is_usable_name(role)) {
@@ -64,7 +65,7 @@ pub fn is_usable_name(name: &str) -> bool {
     !KEYWORDS.contains(&name) && name.parse::<NodeSet>().is_err() && name.parse::<Span>().is_err()
 }
 
-/// Returns a document in which faults and operations call the nodes by their `names`.
+/// Returns a document in which faults, operations and anchors call the nodes by their `names`.
 pub fn with_node_names(document: &Document) -> Document {
     let names: Vec<String> = document.get("names").and_then(Result::ok).unwrap_or_default();
     let to_names = |text: &str| {
@@ -73,7 +74,7 @@ pub fn with_node_names(document: &Document) -> Document {
         Some(if let [name] = names[..] { json!(name) } else { json!(names) })
     };
     let paths =
-        [["faults", "network.links", "absent"].map(str::to_owned).into(), list_operation_nodes(document)];
+        [["faults", "network.links", "absent"].map(str::to_owned).into(), list_single_nodes(document)];
     let mut document = Cow::Borrowed(document);
     replace_names(&mut document, &paths.concat(), &to_names);
     document.into_owned()
@@ -93,10 +94,14 @@ fn replace_names(document: &mut Cow<'_, Document>, paths: &[String], meanings: M
     }
 }
 
-/// Returns the path of the `node` of each operation. Its request is the user's data.
-fn list_operation_nodes(document: &Document) -> Vec<String> {
-    let paths = (0..).map(|index| format!("operations.{index}.node"));
-    paths.take_while(|path| document.root().find(path).is_some()).collect()
+/// Returns the path of the `node` of each operation and anchor. Their other texts are the user's data.
+fn list_single_nodes(document: &Document) -> Vec<String> {
+    let mut nodes = Vec::new();
+    for list in ["operations", ANCHORS_KEY] {
+        let paths = (0..).map(|index| format!("{list}.{index}.node"));
+        nodes.extend(paths.take_while(|path| document.root().find(path).is_some()));
+    }
+    nodes
 }
 
 /// Finds names in `value` recursively.

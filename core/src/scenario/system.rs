@@ -16,8 +16,8 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Key;
 use crate::base::time::Span;
 use crate::sim::fault::scope::FaultScope;
+use crate::sim::script::Script;
 use crate::sim::script::driver::Driver;
-use crate::sim::script::{AnchoredFault, Script};
 use crate::sim::step::roles::Roles;
 use crate::sim::step::{Clients, StepFinder};
 
@@ -69,10 +69,6 @@ pub struct SystemChoices {
     /// Whether time passes after each call that changes a file, so that a fault can come between two of them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub separate_changes: bool,
-    /// The steps after which the faults of the saved failure began.
-    /// With them, `regress` aims each fault again.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub anchors: Option<Vec<AnchoredFault>>,
 }
 
 impl SystemChoices {

@@ -9,7 +9,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::fault::{Fault, FaultKind};
-use crate::base::id::{NodeId, by_name};
+use super::step::log::can_be_anchored;
+use crate::base::id::{Members, NodeId, by_name};
 use crate::base::time::{Span, Time};
 
 pub(crate) mod chains;
@@ -53,7 +54,8 @@ pub struct AnchoredFault {
     pub step: String,
     /// Which step of this kind it is in that repetition, from 1.
     pub number: u32,
-    /// The node of the step. If it happens on another node, the two swap places in the fault.
+    /// The node of the step.
+    /// If it happens on another node of a system's role, the two swap places in the fault.
     #[serde(with = "by_name")]
     #[schemars(with = "String", regex(pattern = r"^n[0-9]+$"))]
     pub node: NodeId,
@@ -172,6 +174,12 @@ impl AnchoredFault {
     pub fn to_anchor(&self) -> Anchor {
         let step = Some(self.step.clone());
         Anchor { task: self.task.clone(), repetition: Some(self.repetition), step, number: self.number }
+    }
+
+    /// Returns whether a scenario still has its node, and a fault at its time that can follow a step.
+    pub fn is_valid_for(&self, faults: &[Fault], members: &Members) -> bool {
+        let fault = faults.iter().find(|fault| fault.at == self.fault);
+        fault.is_some_and(can_be_anchored) && members.contains(self.node)
     }
 
     /// Returns the script that fires the fault at a step of the same task, before `end`.

@@ -128,6 +128,7 @@ pub struct Step {
 
 /// Where the clients of a run are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Clients {
     /// In the simulator, which passes their requests to the handlers of nodes.
     Simulated,

@@ -125,8 +125,9 @@ impl FailingRun {
             Some(run) => save_failing_scenario(
                 self.subject,
                 &with_identity(run.explicit.scenario.clone(), &run.summary),
+                run.summary.programs.anchors.as_deref(),
             ),
-            None => save_failing_scenario(self.subject, &self.scenario),
+            None => save_failing_scenario(self.subject, &self.scenario, None),
         }
     }
 

@@ -5,8 +5,9 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{SavedProgram, with_node_names};
+use rumormill_core::internal::{AnchoredFault, SavedProgram, find_anchors, with_anchors, with_node_names};
 
+use super::FailedRun;
 use crate::atomic_file;
 use crate::campaign::subject::Subject;
 use crate::deployment::REQUESTS;
@@ -32,15 +33,21 @@ pub(crate) struct SavedFile {
 
 /// Writes a scenario to a file, with all random choices written out.
 pub(crate) fn write(subject: Subject, scenario: &Scenario, path: &Path) -> Result<(), Failure> {
-    let text = explicit_json(subject.protocol, scenario, subject.to_saved_program().as_ref())?;
+    let document = to_document(&explicit(subject.protocol, scenario))?;
+    let text = with_program(document, subject.to_saved_program().as_ref()).root().pretty();
     let to_failure = |error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error);
     atomic_file::write(path, text.as_bytes()).map_err(to_failure)
 }
 
 /// Saves a failing scenario as `failures/NAME-seed-7.json` and returns the path.
 /// If that file holds a different scenario, tries `NAME-seed-7-2.json`, and so on.
-pub(crate) fn save_failing_scenario(subject: Subject, scenario: &Scenario) -> Result<PathBuf, Failure> {
-    save_failure_of_program(subject.protocol, scenario, subject.to_saved_program().as_ref())
+/// `recorded` are the anchors in the summary of its run.
+pub(crate) fn save_failing_scenario(
+    subject: Subject,
+    scenario: &Scenario,
+    recorded: Option<&[AnchoredFault]>,
+) -> Result<PathBuf, Failure> {
+    save_failure_of_program(subject.protocol, scenario, recorded, subject.to_saved_program().as_ref())
         .map(|file| file.path)
 }
 
@@ -48,18 +55,21 @@ pub(crate) fn save_failing_scenario(subject: Subject, scenario: &Scenario) -> Re
 pub(crate) fn save_failure_of_program(
     protocol: &dyn Protocol,
     scenario: &Scenario,
+    recorded: Option<&[AnchoredFault]>,
     program: Option<&SavedProgram>,
 ) -> Result<SavedFile, Failure> {
-    save_text(scenario, &explicit_json(protocol, scenario, program)?, Path::new(FOLDER))
+    save_text(scenario, &format_failure(protocol, scenario, recorded, program)?, Path::new(FOLDER))
 }
 
 /// Saves the failure of a hunt. If that fails, and the hunt has a folder of its own, saves it in there.
 pub(crate) fn save_failure_of_hunt(
     subject: Subject,
-    scenario: &Scenario,
+    run: &FailedRun,
     hunt_folder: Option<&Path>,
 ) -> Result<SavedFile, Failure> {
-    let text = explicit_json(subject.protocol, scenario, subject.to_saved_program().as_ref())?;
+    let FailedRun { scenario, anchors, .. } = run;
+    let program = subject.to_saved_program();
+    let text = format_failure(subject.protocol, scenario, anchors.as_deref(), program.as_ref())?;
     match (save_text(scenario, &text, Path::new(FOLDER)), hunt_folder) {
         (Err(_), Some(folder)) => save_text(scenario, &text, &folder.join(FOLDER)),
         (result, _) => result,
@@ -90,12 +100,16 @@ fn save_text(scenario: &Scenario, text: &str, folder: &Path) -> Result<SavedFile
     Ok(SavedFile { path, is_new })
 }
 
-fn explicit_json(
+/// Returns the file of a failure: its explicit scenario, its anchors and its program.
+fn format_failure(
     protocol: &dyn Protocol,
     scenario: &Scenario,
+    recorded: Option<&[AnchoredFault]>,
     program: Option<&SavedProgram>,
 ) -> Result<String, Failure> {
-    Ok(with_program(to_document(&explicit(protocol, scenario))?, program).root().pretty())
+    let scenario = explicit(protocol, scenario);
+    let document = with_anchors(to_document(&scenario)?, &find_anchors(protocol, &scenario, recorded));
+    Ok(with_program(document, program).root().pretty())
 }
 
 pub(crate) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
@@ -174,13 +188,12 @@ impl Drop for EarlyFolder {
     }
 }
 
-/// Returns a scenario of a system file with the identity of its failure, the steps of its faults, and the
-/// types of requests that its run has served.
+/// Returns a scenario of a system file with the identity of its failure, and the types of requests that its
+/// run has served.
 pub(crate) fn with_identity(mut scenario: Scenario, summary: &Summary) -> Scenario {
     let identity = summary.fingerprint(&scenario);
     if let Some(system) = &mut scenario.system {
         system.failure = identity;
-        system.anchors = Some(summary.programs.anchors.clone());
         system.served = (scenario.workload.name == REQUESTS).then(|| summary.programs.served_types.clone());
     }
     scenario

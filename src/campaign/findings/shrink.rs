@@ -7,13 +7,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rumormill_core::internal::{
-    Fingerprint, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours, list_needed_variation,
+    AnchoredFault, Fingerprint, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours,
+    find_anchors, list_needed_variation, with_anchors,
 };
 
 use super::budget::Budget;
 use super::failing_run::{FailingRun, ObservedRun};
 use super::needed_settings::list_needed_settings;
-use super::save::{format_with_program, with_identity};
+use super::save::{with_identity, with_program};
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, shell_word};
@@ -28,6 +29,7 @@ use crate::report::commands::{program_path, run_command};
 use crate::run::shrink::End;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
+use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
 use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
@@ -77,6 +79,8 @@ pub(crate) struct ShrinkResult {
     pub(crate) before: ScenarioRun,
     /// The smallest scenario, as it was written. Its summary has the digest and the stories of lost values.
     pub(crate) after: ScenarioRun,
+    /// The steps after which its faults begin.
+    anchors: Vec<AnchoredFault>,
     /// The events of the smallest run, for its diagram.
     pub(crate) timeline: Timeline,
     /// The judge and the kind of failure, which both runs share.
@@ -102,7 +106,10 @@ pub(crate) struct ShrinkResult {
 impl ShrinkResult {
     /// Returns the contents of the file of the smallest scenario.
     pub(crate) fn to_json(&self) -> String {
-        format_with_program(&self.after.scenario.to_concise_json(), self.subject)
+        let json = self.after.scenario.to_concise_json();
+        let document = Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON");
+        let program = self.subject.to_saved_program();
+        with_program(with_anchors(document, &self.anchors), program.as_ref()).root().pretty()
     }
 
     /// Returns the error with which the command ends, after it has printed the result: the file was not
@@ -223,6 +230,7 @@ pub(crate) fn search(
     let mut result = ShrinkResult {
         subject,
         needs,
+        anchors: find_anchors(protocol, &smallest, after.programs.anchors.as_deref()),
         rerun_command: run_command(protocol, &smallest, &file),
         program_options: protocol.arguments().to_owned(),
         continue_command: (end != SearchEnd::Finished)
@@ -314,7 +322,7 @@ mod tests {
     use crate::failure::Exit;
     use crate::protocol::gossip::Gossip;
     use crate::run::{DrawnSchedule, RepeatedRuns, of, read};
-    use crate::scenario::document::{Document, ScenarioError};
+    use crate::scenario::document::ScenarioError;
     use crate::sim::Observer;
 
     /// Gossip, with a simulated signal during the tenth run.

@@ -71,7 +71,7 @@ impl<'a> Journal<'a> {
         {
             return None;
         }
-        let file = save_failure_of_hunt(self.hunt.subject, &failure.scenario, self.hunt.folder).ok()?;
+        let file = save_failure_of_hunt(self.hunt.subject, failure, self.hunt.folder).ok()?;
         self.saved.push((failure.to_saved_finding(self.hunt.subject, &file.path), file.clone()));
         Some(file.path)
     }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use rumormill_core::internal::script::Clients;
 use rumormill_core::internal::{LogSink, RoleLayout, Steering};
 
 use super::Sorter;
@@ -143,6 +144,10 @@ impl Protocol for ExcusingProtocol {
 
     fn announce_comparison(&self, scenario: &Scenario) {
         self.protocol.announce_comparison(scenario);
+    }
+
+    fn locate_clients(&self) -> Clients {
+        self.protocol.locate_clients()
     }
 
     fn tells_stories(&self) -> bool {

@@ -1,4 +1,4 @@
-//! Aims the faults of a saved failure at their steps again, and then at each other step of the same tasks,
+//! Aims the faults of a saved failure at their steps again, and then at other steps of the same tasks,
 //! because a change of the program renumbers the steps.
 
 use std::ops::ControlFlow;
@@ -8,7 +8,7 @@ use rumormill_core::internal::{AnchoredFault, run_anchored};
 
 use super::pauses::extend_storm;
 use super::trial::{Answers, Finding, Trial};
-use super::{EXTRA_TIME, Search};
+use super::{EXTRA_TIME, MAX_MOVED, Search, has_lasting_damage};
 use crate::base::thread_pool::run_in_order;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
@@ -17,12 +17,24 @@ use crate::workload::Verdict;
 /// Maximum number of faults that move one by one, while the others keep their steps. More move only together.
 const MAX_MOVED_ALONE: usize = 3;
 
+/// The steps to which faults move.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reach {
+    /// Every step of their tasks. A run of a system is too slow to find the step by chance.
+    AllSteps,
+    /// The nearest steps, in about half as many runs as the search has.
+    /// A request of a protocol may cause thousands of messages.
+    NearSteps,
+}
+
 /// The faults of a saved failure, and what the runs with their anchors have shown so far.
 struct Scan<'a> {
     scenario: Scenario,
     anchors: &'a [AnchoredFault],
     /// For each anchor, the position of the first step that its fault has hit in any run.
     positions: Vec<Option<u32>>,
+    /// Maximum number of steps through which faults move in one direction.
+    max_steps: u64,
     /// Whether the limit on runs has left out a step.
     is_cut_short: bool,
 }
@@ -38,18 +50,36 @@ enum Direction {
 
 impl Search<'_> {
     /// Tries the anchors of a scenario. Returns whether every fault of the scenario has met a step.
-    pub(super) fn try_anchors(&mut self, saved: &Scenario, anchors: &[AnchoredFault]) -> bool {
-        // A slower program may have its steps after the end of the saved load.
-        let mut scenario = saved.clone();
-        extend_storm(&mut scenario, |end| end + EXTRA_TIME);
-        let mut scan = Scan { scenario, anchors, positions: vec![None; anchors.len()], is_cut_short: false };
-        self.try_positions(&mut scan, &[], Direction::UpFrom(1));
+    pub(super) fn try_anchors(
+        &mut self,
+        saved: &Scenario,
+        mut anchors: Vec<AnchoredFault>,
+        reach: Reach,
+    ) -> bool {
+        anchors.retain(|anchor| anchor.is_valid_for(&saved.faults, &saved.members()));
+        if anchors.is_empty() || has_lasting_damage(saved) {
+            return false;
+        }
 
         let all = Vec::from_iter(0..anchors.len());
         let mut groups = vec![all.clone()];
         if (2..=MAX_MOVED_ALONE).contains(&anchors.len()) {
             groups.extend(all.iter().map(|index| vec![*index]));
         }
+        let direction_count = 2 * groups.len() as u64;
+        let max_steps = match reach {
+            Reach::AllSteps => u64::MAX,
+            Reach::NearSteps if anchors.len() > MAX_MOVED => 0,
+            Reach::NearSteps => self.max_runs / 2 / direction_count,
+        };
+
+        // A slower program may have its steps after the end of the saved load.
+        let mut scenario = saved.clone();
+        extend_storm(&mut scenario, |end| end + EXTRA_TIME);
+        let positions = vec![None; anchors.len()];
+        let mut scan = Scan { scenario, anchors: &anchors, positions, max_steps, is_cut_short: false };
+        self.try_positions(&mut scan, &[], Direction::UpFrom(1));
+
         // Most changes of a program move a step only a little, and more of them add steps than remove any.
         for moved in groups {
             let start = scan.positions[moved[0]].unwrap_or(1);
@@ -66,14 +96,16 @@ impl Search<'_> {
         let runs_left = if self.is_over() { 0 } else { self.max_runs - self.run_count };
         let (wanted, count): (Box<dyn Iterator<Item = u32> + Send>, u64) = match direction {
             Direction::UpFrom(start) if moved.is_empty() => (Box::new(start..=start), 1),
-            Direction::UpFrom(start) => (Box::new(start..), u64::MAX),
-            Direction::DownFrom(start) => (Box::new((1..start).rev()), u64::from(start - 1)),
+            Direction::UpFrom(start) => (Box::new(start..), scan.max_steps),
+            Direction::DownFrom(start) => {
+                (Box::new((1..start).rev()), scan.max_steps.min(u64::from(start - 1)))
+            }
         };
 
         let protocol = self.protocol;
         let Scan { scenario, anchors, positions, .. } = scan;
         let run = |(): &mut (), position| Some(run_at(protocol, scenario, anchors, moved, position));
-        let affordable = wanted.take(usize::try_from(runs_left).unwrap_or(usize::MAX));
+        let affordable = wanted.take(usize::try_from(runs_left.min(count)).unwrap_or(usize::MAX));
         let end = run_in_order(affordable, &mut vec![(); self.jobs], run, |(trial, hit)| {
             for (in_any_run, in_this_run) in positions.iter_mut().zip(&hit) {
                 *in_any_run = in_any_run.or(*in_this_run);
@@ -115,11 +147,4 @@ fn run_at(
         trial.finding = Finding::NoVerdict;
     }
     (trial, run.positions)
-}
-
-/// Returns the anchors of a saved failure whose faults are still there. `None` for a file without that key.
-pub(super) fn list_anchors(saved: &Scenario) -> Option<Vec<AnchoredFault>> {
-    let mut anchors = saved.system.as_ref()?.anchors.clone()?;
-    anchors.retain(|anchor| saved.faults.iter().any(|fault| fault.at == anchor.fault));
-    Some(anchors)
 }

@@ -4,6 +4,7 @@
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
+use rumormill_core::internal::script::Clients;
 use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, RoleLayout, Steering, check_fault_needs};
 
 use super::listed_writes::{Baseline, ListedWrites, to_baseline_scenario};
@@ -141,6 +142,10 @@ impl Protocol for ExternalProtocol {
 
     fn announce_comparison(&self, scenario: &Scenario) {
         lock(&self.pool.observed_scenarios).insert(stable_hash(scenario));
+    }
+
+    fn locate_clients(&self) -> Clients {
+        if self.pool.system.deployment().is_some() { Clients::Programs } else { Clients::Simulated }
     }
 
     fn tells_stories(&self) -> bool {

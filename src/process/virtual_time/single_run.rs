@@ -9,7 +9,6 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::script::Clients;
 use rumormill_core::internal::{
     Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
     SharedDriver, Steering, WithoutLogs, add_warnings, aimed_hits, check_simulation, excuse_refusals,
@@ -44,7 +43,7 @@ use crate::process::line::type_tag;
 use crate::process::sized_values::CopyCounter;
 use crate::process::system::System;
 use crate::process::{ExternalNode, Observed};
-use crate::run::{FinishedRun, Summary, catch_node_panic};
+use crate::run::{FinishedRun, Protocol as _, Summary, catch_node_panic};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
@@ -203,7 +202,7 @@ impl SingleRun<'_> {
         if let Some(driver) = driver
             && summary.verdict == Verdict::Fail
         {
-            summary.programs.anchors = lock_driver(&driver).to_log().list_anchors(&summary.faults);
+            summary.programs.anchors = Some(lock_driver(&driver).to_log().list_anchors(&summary.faults));
         }
         recovery.extend_run(&mut summary, held, reborrow(&mut observer));
         if let Some(hang) = &summary.programs.hang {
@@ -294,11 +293,14 @@ impl SingleRun<'_> {
         Start { setup, reactor, driver, guard }
     }
 
-    /// Returns a driver without scripts if the run is one of a system file, whose failures remember their
-    /// steps.
+    /// Returns a driver without scripts if the run has faults.
+    /// It keeps the steps, so that the anchors of a failure take no further run.
     fn new_step_recorder(&self) -> Option<SharedDriver> {
-        self.scenario.system.as_ref()?;
-        Some(to_driver(self.scenario, Vec::new(), Clients::Programs, None).with_log().into_shared())
+        if self.scenario.faults.is_empty() && self.scenario.nemesis.is_none() {
+            return None;
+        }
+        let driver = to_driver(self.scenario, Vec::new(), self.protocol.locate_clients(), None);
+        Some(driver.with_log().into_shared())
     }
 
     /// Runs the load, the faults and the final requests.

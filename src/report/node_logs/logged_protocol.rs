@@ -3,8 +3,8 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rumormill_core::internal::LogSink;
-use rumormill_core::internal::RoleLayout;
+use rumormill_core::internal::script::Clients;
+use rumormill_core::internal::{LogSink, RoleLayout, Steering};
 
 use super::LogSettings;
 use crate::base::hash::{IndexSet, hash_of};
@@ -117,6 +117,10 @@ impl Protocol for LoggedProtocol {
         }
     }
 
+    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
+        self.protocol.run_steered(scenario, steering, observer)
+    }
+
     fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
         self.protocol.role_layout(protocol)
     }
@@ -147,6 +151,10 @@ impl Protocol for LoggedProtocol {
 
     fn announce_comparison(&self, scenario: &Scenario) {
         self.protocol.announce_comparison(scenario);
+    }
+
+    fn locate_clients(&self) -> Clients {
+        self.protocol.locate_clients()
     }
 
     fn tells_stories(&self) -> bool {

@@ -70,6 +70,98 @@ fn a_partition_waits_for_a_slower_node() {
     assert_red_until_fixed(&workspace, program, "sends-once", "slow=0.02");
 }
 
+fn read_json(workspace: &Workspace, path: &str) -> Value {
+    serde_json::from_str(&workspace.read(path)).unwrap()
+}
+
+/// Returns `saved.json` as the shrinker writes it, without a change of its run.
+fn save_again(workspace: &Workspace, program: &str) -> Value {
+    let output = run(workspace, &format!("shrink saved.json --out again.json --budget 0s {program}"));
+    assert_eq!(output.code, 0, "{output:?}");
+    read_json(workspace, "again.json")
+}
+
+/// Checks that the first neighbour of a saved failure shows the bug, and that it needs the anchors for that.
+fn assert_found_by_anchors(workspace: &Workspace, saved: &Value, program: &str) {
+    let mut older = saved.clone();
+    assert!(older.as_object_mut().unwrap().remove("anchors").is_some(), "{saved}");
+    for (file, codes) in [(saved, &[1][..]), (&older, &[0, 2])] {
+        workspace.write("copy.json", file.to_string());
+        let output = run(workspace, &format!("regress copy.json --neighbours 1 {program}"));
+        assert!(codes.contains(&output.code), "{file}: {output:?}");
+    }
+}
+
+/// Returns a workspace in which a short partition begins while the only message of a broadcast is in flight.
+fn with_cut_after_request() -> Workspace {
+    with_saved(&json!({
+        "nodes": 2, "protocol": { "gossip": { "anti_entropy": null } }, "network": { "latency": "2ms" },
+        "workload": { "broadcast": { "time_limit": "200ms" } },
+        "operations": [request("100ms", &json!({ "type": "broadcast", "message": 1 }))],
+        "faults": [{ "at": "100.5ms", "for": "5ms", "fault": { "partition": [["n0"], ["n1"]] } }],
+    }))
+}
+
+#[test]
+fn a_fault_of_rust_nodes_follows_its_step() {
+    let workspace = with_cut_after_request();
+    let mut saved = save_again(&workspace, "");
+    assert_eq!(saved["anchors"][0]["step"], "node has answered", "{saved}");
+
+    saved["operations"][0]["at"] = json!("150ms");
+    assert_found_by_anchors(&workspace, &saved, "");
+
+    // An anchor that an edit has left without its node is ignored.
+    saved["anchors"][0]["node"] = json!("n7");
+    workspace.write("stale.json", saved.to_string());
+    let stale = run(&workspace, "regress stale.json --neighbours 1");
+    assert!(stale.code == 2 && stale.contains("none of its faults took effect"), "{stale:?}");
+
+    saved["protocol"] = json!({ "gossip": { "anti_entropy": "100ms" } });
+    saved["anchors"][0]["node"] = json!("n0");
+    workspace.write("fixed.json", saved.to_string());
+    let fixed = run(&workspace, "regress fixed.json --json").json();
+    assert!(fixed["passed"] == 1 && fixed["files"][0]["neighbours"].as_u64() > Some(200), "{fixed}");
+}
+
+#[test]
+fn a_fault_of_a_maelstrom_node_follows_its_step() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let workspace = with_cut_after_request();
+    let program = format!("--bin python3 --virtual --disk -- {} sends-once", fixture("node.py"));
+    let mut saved = save_again(&workspace, &program);
+    saved["operations"][0]["at"] = json!("150ms");
+    assert_found_by_anchors(&workspace, &saved, &program);
+}
+
+#[test]
+fn a_fault_of_a_server_follows_its_step() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let workspace = Workspace::new();
+    let program = |words: &str| format!("--client 'python3 {} empties {words}'", fixture("file_set.py"));
+    let load = "-w g-set --node-count 1 --time-limit 1 --settle 1 --rate 10";
+    let hunt = run(&workspace, &format!("hunt {load} --nemesis kill --fail-fast --json {}", program("")));
+    let saved = read_json(&workspace, hunt.json()["failures"][0]["file"].as_str().unwrap());
+    assert_found_by_anchors(&workspace, &saved, &program("slow=0.003"));
+}
+
+#[test]
+fn each_way_to_test_rust_nodes_saves_the_same_anchors() {
+    let test = "test -w broadcast --protocol gossip --set protocol.gossip.anti_entropy=null --nemesis partition \
+                --nemesis-interval 1 --time-limit 5 --rate 100";
+    let [alone, logged, among_seeds] = ["--seed 0", "--seed 0 --logs logs", "--seeds 0..1"].map(|options| {
+        let workspace = Workspace::new();
+        let failure = run(&workspace, &format!("{test} {options}"));
+        read_json(&workspace, failure.row("saved"))["anchors"].clone()
+    });
+    assert!(alone.is_array());
+    assert_eq!([&logged, &among_seeds], [&alone; 2]);
+}
+
 #[test]
 fn lost_messages_of_rust_nodes_are_found_again() {
     let workspace = Workspace::new();

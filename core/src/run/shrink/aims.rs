@@ -1,11 +1,13 @@
-//! Keeps the faults of a system's candidates at the steps that they hit in the failing run.
+//! Keeps the faults of a server's candidates at the steps that they hit in the failing run.
 //!
 //! Without the requests before it, a request takes another path: a proxy picks another server, and a pool
 //! must connect first. A fault that kept its time would miss its step. So a candidate has anchors, and its
-//! run gives it new times.
+//! run gives it new times. Rust nodes and Maelstrom nodes have no connections, so their faults keep
+//! their times.
 
 use super::clues::Clues;
-use super::trials::is_interrupted;
+use super::trials::{is_interrupted, key_of};
+use crate::base::hash::stable_hash;
 use crate::base::json_type::read_type_of_json;
 use crate::run::Protocol;
 use crate::run::anchors::{AnchoredRun, run_anchored};
@@ -22,28 +24,53 @@ pub(super) enum Counting {
     FromEnd,
 }
 
-/// Gives a candidate the anchors of those faults of `smallest` that it has kept together with their requests.
-/// One that has its anchors already stays as it is.
-pub(super) fn with_anchors(
-    mut candidate: Scenario,
-    smallest: &Scenario,
-    clues: &Clues,
-    counting: Counting,
-) -> Scenario {
-    let anchors = clues.anchors.iter().filter_map(|anchor| renumber(anchor, &candidate, smallest, clues));
-    let mut anchors = Vec::from_iter(anchors);
-    if counting == Counting::FromStart {
-        for anchor in &mut anchors {
-            anchor.later_count = None;
+/// A scenario that the shrinker proposes.
+#[derive(Clone, Debug)]
+pub(super) struct Candidate {
+    pub(super) scenario: Scenario,
+    /// The steps for which some of its faults wait.
+    pub(super) anchors: Vec<AnchoredFault>,
+}
+
+impl From<Scenario> for Candidate {
+    fn from(scenario: Scenario) -> Candidate {
+        Candidate { scenario, anchors: Vec::new() }
+    }
+}
+
+impl Candidate {
+    /// Gives it the anchors of those faults of `smallest` that it has kept together with their requests.
+    /// One that has its anchors already stays as it is.
+    pub(super) fn with_anchors(self, smallest: &Scenario, clues: &Clues, counting: Counting) -> Candidate {
+        if !self.anchors.is_empty() {
+            return self;
         }
+
+        let kept =
+            clues.anchors.iter().filter_map(|anchor| renumber(anchor, &self.scenario, smallest, clues));
+        let mut anchors = Vec::from_iter(kept);
+        if counting == Counting::FromStart {
+            for anchor in &mut anchors {
+                anchor.later_count = None;
+            }
+        }
+        Candidate { anchors, ..self }
     }
 
-    if let Some(system) = &mut candidate.system
-        && !anchors.is_empty()
-    {
-        system.anchors.get_or_insert(anchors);
+    /// Returns whether any of its anchors counts from the end of its request.
+    pub(super) fn is_counted_from_end(&self) -> bool {
+        self.anchors.iter().any(|anchor| anchor.later_count.is_some())
     }
-    candidate
+
+    /// Identifies it among the candidates of one search. Without anchors, it has the key of its scenario.
+    pub(super) fn to_key(&self) -> u64 {
+        let key = key_of(&self.scenario);
+        if self.anchors.is_empty() {
+            return key;
+        }
+        let later_counts = Vec::from_iter(self.anchors.iter().map(|anchor| anchor.later_count));
+        stable_hash(&(key, &self.anchors, later_counts))
+    }
 }
 
 fn renumber(
@@ -64,16 +91,6 @@ fn renumber(
     let earlier = operations.iter().filter(|other| other.at < new.at);
     let earlier_count = earlier.filter(|other| read_type_of_json(&other.request.0) == anchor.task).count();
     Some(AnchoredFault { repetition: 1 + earlier_count as u32, ..anchor.clone() })
-}
-
-/// Returns the anchors of a candidate.
-pub(super) fn list_anchors(candidate: &Scenario) -> &[AnchoredFault] {
-    candidate.system.as_ref().and_then(|system| system.anchors.as_deref()).unwrap_or_default()
-}
-
-/// Returns whether any anchor of a candidate counts from the end of its request.
-pub(super) fn is_counted_from_end(candidate: &Scenario) -> bool {
-    list_anchors(candidate).iter().any(|anchor| anchor.later_count.is_some())
 }
 
 /// Runs a candidate of the shrinker, whose faults wait for the steps of these anchors.
@@ -111,12 +128,5 @@ pub(super) fn as_played(candidate: &Scenario, clues: &Clues) -> Scenario {
     if let Some(faults) = &clues.played_faults {
         plain.faults.clone_from(faults);
     }
-    remove_anchors(&mut plain);
     plain
-}
-
-pub(super) fn remove_anchors(scenario: &mut Scenario) {
-    if let Some(system) = &mut scenario.system {
-        system.anchors = None;
-    }
 }

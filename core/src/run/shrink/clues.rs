@@ -9,6 +9,7 @@ use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::aimed_faults::AimedHit;
 use crate::sim::fault::Fault;
 use crate::sim::script::AnchoredFault;
+use crate::sim::step::Clients;
 use crate::workload::Verdict;
 use crate::workload::problem_kind::ProblemKind;
 
@@ -32,7 +33,7 @@ pub(super) struct Clues {
     pub(super) aimed_hits: Vec<AimedHit>,
     /// It is empty unless the nodes are external programs.
     pub(super) record: RunRecord,
-    /// The steps that the faults of a system have hit. Their requests are indices in the scenario.
+    /// The steps that the faults of servers have hit. Their requests are indices in the scenario.
     pub(super) anchors: Vec<AnchoredFault>,
     /// The faults of the run, if its scenario had anchors in place of some times.
     pub(super) played_faults: Option<Vec<Fault>>,
@@ -41,13 +42,20 @@ pub(super) struct Clues {
 impl Clues {
     /// Reads the evidence of a run.
     /// `position` returns where the scenario lists the operation with an index of that run, if it does.
-    pub(super) fn from_run(summary: &Summary, position: impl Fn(usize) -> Option<usize>) -> Clues {
+    pub(super) fn from_run(
+        protocol: &dyn Protocol,
+        summary: &Summary,
+        position: impl Fn(usize) -> Option<usize>,
+    ) -> Clues {
         let aimed_hits = summary.aimed_hits.clone();
         let to_listed = |anchor: &AnchoredFault| AnchoredFault {
             request: anchor.request.and_then(&position),
             ..anchor.clone()
         };
-        let anchors = summary.programs.anchors.iter().map(to_listed).collect();
+        let anchors = match protocol.locate_clients() {
+            Clients::Programs => summary.programs.anchors.iter().flatten().map(to_listed).collect(),
+            Clients::Simulated => Vec::new(),
+        };
         let Some(evidence) = summary.evidence().filter(|_| summary.verdict == Verdict::Fail) else {
             return Clues { aimed_hits, anchors, ..Clues::default() };
         };

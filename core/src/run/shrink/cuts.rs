@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::TINY_SCENARIO;
+use super::aims::Candidate;
 use super::clues::Clues;
 use super::costly_times::without_idle_time;
 use super::earlier::advance_faults;
@@ -60,7 +61,7 @@ impl Cut {
     }
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
-    pub(super) fn apply(self, scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
+    pub(super) fn apply(self, scenario: &Scenario, clues: &Clues) -> Option<Candidate> {
         let until_violation = |scenario: Scenario| match clues.certain_at {
             Some(time) => cut_at(&scenario, round_up(time, 1)),
             None => scenario,
@@ -72,10 +73,12 @@ impl Cut {
         let (start, scenario) = (load_start(scenario), retimed.as_ref().unwrap_or(scenario));
         let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
         let cut = match self {
-            Cut::Aims => return with_exact_aims(scenario, clues),
+            Cut::Aims => return with_exact_aims(scenario, clues).map(Candidate::from),
             Cut::IdleTime if step_count(scenario) > TINY_SCENARIO => return None,
-            Cut::IdleTime => return without_idle_time(scenario),
-            Cut::Episode(extent) => to_episode(scenario, clues, extent)?,
+            Cut::IdleTime => return without_idle_time(scenario).map(Candidate::from),
+            Cut::Episode(extent) => {
+                return to_episode(scenario, clues, extent).filter(|cut| is_gain(scenario, &cut.scenario));
+            }
             Cut::CitedAndShort | Cut::Cited if !clues.has_citations => return None,
             _ if self.is_guess() && step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
             Cut::CitedAndShort if clues.certain_at.is_none() => {
@@ -114,10 +117,14 @@ impl Cut {
                 from_time(scenario, start + Span::from_millis(part(end, n).as_millis() * (n - 1)))?
             }
         };
-        let length = |scenario: &Scenario| storm_end(scenario).map_or(0, Time::as_nanos);
-        let is_much_shorter = length(&cut) < length(scenario) / 4 * 3;
-        (step_count(&cut) < step_count(scenario) || is_much_shorter).then_some(cut)
+        is_gain(scenario, &cut).then(|| cut.into())
     }
+}
+
+/// Returns whether a cut scenario has fewer requests and faults, or is much shorter.
+fn is_gain(scenario: &Scenario, cut: &Scenario) -> bool {
+    let length = |scenario: &Scenario| storm_end(scenario).map_or(0, Time::as_nanos);
+    step_count(cut) < step_count(scenario) || length(cut) < length(scenario) / 4 * 3
 }
 
 fn request_count(scenario: &Scenario) -> usize {

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::aims::{Counting, is_counted_from_end, with_anchors};
+use super::aims::{Candidate, Counting};
 use super::clues::Clues;
 use super::times::{cut_at, end_of, load_start, map_times, round_up};
 use crate::base::sort::ColdSort as _;
@@ -39,7 +39,7 @@ pub(super) enum Extent {
 ///
 /// Returns `None` if the scenario has no system, or no request is suspected.
 /// Its requests must have the times at which they were sent.
-pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Scenario> {
+pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Candidate> {
     if scenario.system.is_none() || !scenario.deviations.is_empty() {
         return None;
     }
@@ -77,14 +77,14 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
     let episode = cut_at(&Scenario { operations: Some(operations), faults, ..scenario.clone() }, end);
 
     let counting = if extent == Extent::Cold { Counting::FromEnd } else { Counting::FromStart };
-    let episode = with_anchors(episode, scenario, clues, counting);
-    if extent == Extent::Cold && !is_counted_from_end(&episode) {
+    let episode = Candidate::from(episode).with_anchors(scenario, clues, counting);
+    if extent == Extent::Cold && !episode.is_counted_from_end() {
         return None;
     }
 
     let advance = |time: Time| Time::ZERO + time.since(Time::ZERO + shift);
-    let mut candidate = map_times(&episode, advance);
-    for anchor in candidate.system.as_mut()?.anchors.iter_mut().flatten() {
+    let mut candidate = Candidate { scenario: map_times(&episode.scenario, advance), ..episode };
+    for anchor in &mut candidate.anchors {
         anchor.fault = advance(anchor.fault);
     }
     Some(candidate)

@@ -1,7 +1,7 @@
 //! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as
 //! the original.
 
-use super::aims::{list_anchors, run_candidate};
+use super::aims::run_candidate;
 use super::clues::Clues;
 use super::load::may_depend_on_load;
 use super::record::RunRecorder;
@@ -10,6 +10,7 @@ use super::without_faults;
 use crate::base::value::Value;
 use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
+use crate::sim::script::AnchoredFault;
 use crate::workload::{Metric, Verdict};
 
 /// A candidate may run this many times as many events as the original run.
@@ -71,12 +72,16 @@ impl Symptom {
 
     /// Like [`run`](Symptom::run), and returns the clues of the run. One of an external program is observed,
     /// which costs it little. Faults with anchors wait for their steps.
-    pub(super) fn run_with_clues(&self, protocol: &dyn Protocol, candidate: &Scenario) -> (Summary, Clues) {
+    pub(super) fn run_with_clues(
+        &self,
+        protocol: &dyn Protocol,
+        candidate: &Scenario,
+        anchors: &[AnchoredFault],
+    ) -> (Summary, Clues) {
         let mut recorder = RunRecorder::default();
         let mut played_faults = None;
         let limited =
             || Scenario { max_events: candidate.max_events.min(self.max_events), ..candidate.clone() };
-        let anchors = list_anchors(candidate);
         let summary = if candidate.program.is_none() {
             self.run(protocol, candidate)
         } else if anchors.is_empty() {
@@ -88,8 +93,8 @@ impl Symptom {
         };
 
         let count = candidate.operations.as_ref().map_or(0, Vec::len);
-        let mut clues =
-            Clues::from_run(&summary, |index| (index < count).then_some(index)).with_record(recorder.record);
+        let position = |index| (index < count).then_some(index);
+        let mut clues = Clues::from_run(protocol, &summary, position).with_record(recorder.record);
         clues.played_faults = played_faults;
         (summary, clues)
     }

@@ -7,14 +7,14 @@
 
 use std::ops::ControlFlow;
 
-use super::aims::as_played;
+use super::aims::{Candidate, as_played};
 use super::clues::Clues;
 use super::controls::{Control, Controls, Subject, has_faults};
 use super::position::SearchPosition;
 use super::reason::{Symptom, lost_after_wipes};
 use super::record::RunRecord;
 use super::solvable::Reference;
-use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted, key_of};
+use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted};
 use super::{End, Shrinker};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::thread_pool::run_in_order;
@@ -34,7 +34,7 @@ const PROGRAM_HEAD_START: usize = 6;
 
 /// A candidate with its key, which alone is compared.
 #[derive(Clone)]
-struct KeyedCandidate(u64, Scenario);
+struct KeyedCandidate(u64, Candidate);
 
 impl PartialEq for KeyedCandidate {
     fn eq(&self, other: &KeyedCandidate) -> bool {
@@ -127,8 +127,8 @@ impl<'a> Search<'a> {
         let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
         let record = record.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
-        let clues =
-            Clues::from_run(summary, |index| positions.get(&index).copied()).with_record(record.clone());
+        let clues = Clues::from_run(self.protocol, summary, |index| positions.get(&index).copied())
+            .with_record(record.clone());
         let roles = self.protocol.role_layout(&scenario.protocol);
         let mut shrinker =
             Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
@@ -250,8 +250,8 @@ impl SearchState<'_> {
         running: &mut RunningCandidates<'_, '_>,
         keep_going: &mut dyn FnMut(&Scenario) -> bool,
     ) -> End {
-        while let Some(candidate) = self.shrinker.candidate() {
-            let key = key_of(candidate);
+        while let Some(candidate) = &self.shrinker.candidate {
+            let key = candidate.to_key();
             let outcome = self.trials.outcome(key);
             let is_spent =
                 self.decided.len() as u64 >= self.search.max_candidates && !self.decided.contains(&key);
@@ -334,15 +334,15 @@ impl SearchState<'_> {
     ///
     /// A batch looks no further ahead than the streak is long.
     /// Filling all threads would waste most runs, since a wrong prediction voids the rest.
-    fn predict_candidates(&self) -> Vec<(u64, Scenario)> {
+    fn predict_candidates(&self) -> Vec<(u64, Candidate)> {
         let is_program = self.shrinker.smallest().program.is_some();
         let head_start = if is_program { PROGRAM_HEAD_START } else { 0 };
         let size = self.search.jobs.clamp(1, self.streak.length + 1 + head_start);
         // Most candidates of a program are rejected.
         let expects_acceptance = self.streak.is_accepting && (!is_program || self.streak.length >= 2);
         let (mut lookahead, mut batch) = (self.shrinker.clone(), Vec::new());
-        while let Some(candidate) = lookahead.candidate() {
-            let key = key_of(candidate);
+        while let Some(candidate) = &lookahead.candidate {
+            let key = candidate.to_key();
             let is_accepted = match self.trials.outcome(key) {
                 Some(outcome) => outcome.is_some(),
                 None => {
@@ -356,7 +356,7 @@ impl SearchState<'_> {
                 break;
             }
             if is_accepted {
-                lookahead.accept_with(lookahead.clues.predict(lookahead.smallest(), candidate));
+                lookahead.accept_with(lookahead.clues.predict(lookahead.smallest(), &candidate.scenario));
             } else {
                 lookahead.reject();
             }

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Mutex;
 
-use super::aims::list_anchors;
+use super::aims::Candidate;
 use super::clues::Clues;
 use super::controls::has_faults;
 use super::reason::{Symptom, lost_after_wipes};
@@ -32,9 +32,7 @@ pub(super) struct Failed {
 
 /// Identifies a scenario among those of one search.
 pub(super) fn key_of(scenario: &Scenario) -> u64 {
-    let json = serde_json::to_string(scenario).expect("a scenario can be written as JSON");
-    let later_counts = Vec::from_iter(list_anchors(scenario).iter().map(|anchor| anchor.later_count));
-    stable_hash(&(json, later_counts))
+    stable_hash(&serde_json::to_string(scenario).expect("a scenario can be written as JSON"))
 }
 
 /// Returns whether a signal has ended a run, whose outcome then means nothing.
@@ -124,10 +122,11 @@ impl<'a> Trials<'a> {
     }
 
     /// Runs the candidates in parallel. Each comes with its key.
-    pub(super) fn run_all(&mut self, candidates: &[(u64, Scenario)]) {
+    pub(super) fn run_all(&mut self, candidates: &[(u64, Candidate)]) {
         let mut outcomes = Vec::new();
-        let run =
-            |(): &mut (), (key, candidate): &(u64, Scenario)| Some((*key, self.runner.run(*key, candidate)?));
+        let run = |(): &mut (), (key, candidate): &(u64, Candidate)| {
+            Some((*key, self.runner.run(*key, candidate)?))
+        };
         run_in_order(candidates.iter(), &mut vec![(); candidates.len()], run, |outcome| {
             outcomes.push(outcome);
             ControlFlow::<()>::Continue(())
@@ -142,7 +141,8 @@ impl<'a> Trials<'a> {
 
 impl CandidateRunner<'_> {
     /// Returns the outcome of a candidate, or `None` if its run was interrupted or abandoned.
-    pub(super) fn run(&self, key: u64, candidate: &Scenario) -> Option<Option<Failed>> {
+    pub(super) fn run(&self, key: u64, candidate: &Candidate) -> Option<Option<Failed>> {
+        let Candidate { scenario: candidate, anchors } = candidate;
         // A system runs all the same, because later candidates need its probe.
         let has_passed_as_control =
             candidate.system.is_none() && lock(self.fault_free).get(&key) == Some(&true);
@@ -153,7 +153,7 @@ impl CandidateRunner<'_> {
         let mut failed = None;
         for _ in 0..self.required_failures {
             let (summary, clues) =
-                self.symptom.run_with_clues(self.protocol, shortened.as_ref().unwrap_or(candidate));
+                self.symptom.run_with_clues(self.protocol, shortened.as_ref().unwrap_or(candidate), anchors);
             if is_interrupted(&summary) || has_abandoned_run() {
                 return None;
             }

@@ -48,9 +48,9 @@ pub struct ProgramIncidents {
     pub served_role: Option<&'static str>,
     /// The kinds of the run's problems that only leave its verdict open, and are no failures.
     pub inconclusive_kinds: Vec<String>,
-    /// The steps after which faults began, if a run of a system file has failed.
+    /// The steps after which faults began, if the run has failed and its steps were kept.
     #[doc(hidden)]
-    pub anchors: Vec<crate::sim::script::AnchoredFault>,
+    pub anchors: Option<Vec<crate::sim::script::AnchoredFault>>,
     /// For each kind of problem, what tells this run's problem from others of that kind.
     identities: BTreeMap<String, String>,
     /// For each quote of a check, by its position, the kind of that check's problem.

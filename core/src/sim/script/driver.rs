@@ -122,11 +122,12 @@ impl Driver {
 
     pub(in crate::sim) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         // Most runs have only their checks left by then.
-        if self.steps.is_none() && self.players.iter().all(|player| player.has_ended(now)) {
+        let log = self.steps.as_mut().filter(|steps| steps.len() < MAX_KEPT_STEPS);
+        if log.is_none() && self.players.iter().all(|player| player.has_ended(now)) {
             return;
         }
         let step = self.stage.see(now, event);
-        if let Some(steps) = self.steps.as_mut().filter(|steps| steps.len() < MAX_KEPT_STEPS) {
+        if let Some(steps) = log {
             steps.extend(step);
         }
         for player in &mut self.players {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::{Step, StepEvent, StepFinder, TaskClass};
+use super::{Clients, Step, StepEvent, StepFinder, TaskClass};
 use crate::base::id::NodeId;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
@@ -17,6 +17,9 @@ pub(in crate::sim) const MAX_KEPT_STEPS: usize = 200_000;
 
 /// Maximum time from a step to a fault that may depend on it.
 pub(crate) const MAX_DELAY: Span = Span::from_millis(50);
+
+/// Maximum number of faults of a run that gets anchors. Each looks at every event of a later run.
+const MAX_ANCHORED_FAULTS: usize = 256;
 
 /// The steps of a run, in their order.
 #[derive(Clone, Copy, Debug)]
@@ -88,6 +91,9 @@ impl StepLog<'_> {
 
     /// Returns the anchors of those faults that begin shortly after a step which they may depend on.
     pub fn list_anchors(self, faults: &[Fault]) -> Vec<AnchoredFault> {
+        if faults.len() > MAX_ANCHORED_FAULTS {
+            return Vec::new();
+        }
         let is_alone = |fault: &&Fault| faults.iter().filter(|other| other.at == fault.at).count() == 1;
         faults.iter().filter(is_alone).filter_map(|fault| self.find_anchor(fault)).collect()
     }
@@ -96,10 +102,7 @@ impl StepLog<'_> {
     /// own nodes did, and the heartbeat that happens to precede it would say nothing.
     fn find_anchor(self, fault: &Fault) -> Option<AnchoredFault> {
         let is_complete = self.steps.len() < MAX_KEPT_STEPS || self.steps.last()?.at >= fault.at;
-        if !KindRow::of_fault(&fault.fault).can_follow_step
-            || fault.lasts == Some(Span::FOREVER)
-            || !is_complete
-        {
+        if !can_be_anchored(fault) || !is_complete {
             return None;
         }
 
@@ -123,8 +126,11 @@ impl StepLog<'_> {
     }
 
     /// Returns how many steps follow this one in its role, if its request is as long as the median one.
+    /// Only client programs have connections, which make some requests longer.
     fn count_later_steps(self, step: &Step) -> Option<usize> {
-        step.request?;
+        if step.request.is_none() || self.finder.clients == Clients::Simulated {
+            return None;
+        }
         let repetitions = self.list_steps_of_role(self.finder.task_of(step), step.node);
         let own = repetitions.get(&step.repetition)?;
         let index = own.iter().position(|other| other.position == step.position)?;
@@ -166,6 +172,11 @@ impl StepLog<'_> {
         }
         repetitions
     }
+}
+
+/// Returns whether a fault is of a kind that may depend on the step before it.
+pub(crate) fn can_be_anchored(fault: &Fault) -> bool {
+    KindRow::of_fault(&fault.fault).can_follow_step && fault.lasts != Some(Span::FOREVER)
 }
 
 impl UsualTask {
