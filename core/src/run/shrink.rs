@@ -35,6 +35,7 @@ mod plan;
 pub(crate) mod position;
 mod reason;
 pub(super) mod record;
+mod rejections;
 pub(crate) mod search;
 mod sites;
 mod solvable;
@@ -49,6 +50,7 @@ use aims::{Candidate, Counting};
 use clues::Clues;
 use cuts::Cut;
 use plan::{ListPass, Step, plan_for};
+use rejections::{Gain, Rejections};
 use sites::Setting;
 
 /// Up to this number of operations, faults, deviations and nodes, a scenario is simplified again after any
@@ -74,6 +76,8 @@ pub struct Shrinker {
     candidate: Option<Candidate>,
     /// Whether `candidate` only ends `smallest` at its violation, and so does not belong to `pass`.
     is_trimming: bool,
+    /// A search that resumes does not know those before it.
+    rejections: Rejections,
     /// Number of candidates accepted or rejected so far.
     decided_count: u64,
 }
@@ -146,6 +150,7 @@ impl Shrinker {
             has_progressed: false,
             candidate: None,
             is_trimming: false,
+            rejections: Rejections::default(),
             decided_count: 0,
         };
         shrinker.pass = shrinker.pass_from(0);
@@ -210,7 +215,8 @@ impl Shrinker {
     /// # Panics
     /// Panics if there is no candidate.
     pub fn reject(&mut self) {
-        assert!(self.candidate.take().is_some(), "there is no candidate to reject");
+        let candidate = self.candidate.take().expect("there is no candidate to reject");
+        self.rejections.add(&candidate);
         self.decided_count += 1;
         if !std::mem::take(&mut self.is_trimming) {
             self.skip();
@@ -245,6 +251,7 @@ impl Shrinker {
                     }
                 }
                 ShrinkPass::Setting { candidates, .. } => match candidates.next().map(Candidate::from) {
+                    Some(candidate) if self.rejections.has_covered(&candidate, Gain::Settings) => {}
                     Some(candidate) => self.candidate = Some(candidate),
                     None => self.next_pass(),
                 },
@@ -256,7 +263,8 @@ impl Shrinker {
     fn propose_or_skip(&mut self, candidate: Option<Candidate>) {
         self.candidate = candidate
             .filter(|candidate| candidate.scenario.has_all_roles(self.roles.as_ref()))
-            .map(|candidate| candidate.with_anchors(&self.smallest, &self.clues, Counting::FromStart));
+            .map(|candidate| candidate.with_anchors(&self.smallest, &self.clues, Counting::FromStart))
+            .filter(|candidate| !self.rejections.has_covered(candidate, Gain::Entries));
         if self.candidate.is_none() {
             self.skip();
         }

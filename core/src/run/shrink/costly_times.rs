@@ -49,12 +49,12 @@ fn is_much_shorter((old, new): (&Fault, &Fault)) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use crate::scenario::document::Document;
 
     /// Returns a system with one request, and one kill that begins at 0 s.
-    fn to_system(request_at: &str, kill_for: &str) -> Scenario {
+    pub(in crate::run::shrink) fn to_system(request_at: &str, kill_for: &str) -> Scenario {
         let scenario = serde_json::json!({
             "name": "-",
             "nodes": 1,
