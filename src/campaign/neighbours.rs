@@ -122,9 +122,9 @@ impl<'a> Search<'a> {
         let affordable = events / best.summary.counters.events.max(1);
         let usual_runs = wanted_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1));
         let reach = if best.scenario.system.is_some() { Reach::AllSteps } else { Reach::NearSteps };
-        let anchors = anchors.filter(|_| usual_runs > 0);
+        let uses_anchors = anchors.is_some() && usual_runs > 0;
         let max_runs = match reach {
-            Reach::AllSteps if anchors.is_some() => wanted_runs.unwrap_or(0).max(MAX_ANCHORED_RUNS),
+            Reach::AllSteps if uses_anchors => wanted_runs.unwrap_or(0).max(MAX_ANCHORED_RUNS),
             Reach::AllSteps | Reach::NearSteps => usual_runs,
         };
         let mut search = Search {
@@ -145,7 +145,7 @@ impl<'a> Search<'a> {
             points: IndexMap::default(),
         };
         let saved = search.best.clone();
-        if let Some(anchors) = anchors {
+        if uses_anchors && let Some(anchors) = anchors {
             let has_aimed_all = search.try_anchors(&saved.scenario, anchors, reach);
             let further_runs = match reach {
                 Reach::AllSteps if has_aimed_all => MIN_RUNS_OF_SYSTEM,

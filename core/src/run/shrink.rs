@@ -76,7 +76,7 @@ pub struct Shrinker {
     candidate: Option<Candidate>,
     /// Whether `candidate` only ends `smallest` at its violation, and so does not belong to `pass`.
     is_trimming: bool,
-    /// A search that resumes does not know those before it.
+    /// The candidates that this search has rejected. A resumed search begins without any.
     rejections: Rejections,
     /// Number of candidates accepted or rejected so far.
     decided_count: u64,

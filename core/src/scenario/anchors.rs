@@ -19,8 +19,8 @@ pub fn read_anchors(document: &Document) -> Option<Vec<AnchoredFault>> {
 
 /// Returns a scenario file with these anchors.
 ///
-/// A file of a system has the key even without any, because `regress` tests older files for a
-/// limited real time.
+/// A file of a system has the key even without anchors. Otherwise `regress` would take it for an older
+/// file, whose neighbours end after a real time.
 pub fn with_anchors(document: Document, anchors: &[AnchoredFault]) -> Document {
     if anchors.is_empty() && document.root().child("system").is_none() {
         return document;
