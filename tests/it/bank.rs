@@ -1,9 +1,7 @@
 //! The example with two roles and a model of its own, through the commands that its users run.
 
 use serde_json::json;
-
-use crate::program::{CommandOutput, Workspace, assert_says, example, fixed_command};
-use crate::support::{root, with_input};
+use support::{CommandOutput, Workspace, assert_says, example, fixed_command, root, with_input};
 
 fn run(workspace: &Workspace, arguments: &str, input: &str) -> CommandOutput {
     let mut command = fixed_command(example("bank"));

@@ -14,8 +14,7 @@ use rumormill::time::{Span, Time};
 use rumormill::value::Value;
 use rumormill::workload::broadcast::{Event, Request};
 use rumormill::workload::{EventCollector, Operation, Phase, ReadOrWrite};
-
-use crate::support::few_or_many;
+use support::few_or_many;
 
 const NODES: u32 = 25;
 

@@ -8,8 +8,7 @@ use std::process::Stdio;
 
 use rumormill::sim::ENGINE;
 use serde_json::Value;
-
-use crate::program::{CommandOutput, DEV_FULL, Workspace, fixed_command, program, skip_without};
+use support::{CommandOutput, DEV_FULL, Workspace, fixed_command, program, skip_without};
 
 const QUICKSTART: &str = include_str!("../../scenarios/quickstart.json");
 
@@ -239,16 +238,10 @@ fn json_is_one_object_with_the_figures_of_maelstrom() {
     assert_eq!(quantiles, ["0", "0.5", "0.95", "0.99", "1"].into());
     assert_eq!(json["workload"]["lost_count"], 0);
     assert_eq!(
-        output.digest_in_json(),
+        json["digest"],
         small_workspace().run_verbose(["run", "s.json"]).digest(),
         "people and programs are told the same"
     );
-}
-
-impl CommandOutput {
-    fn digest_in_json(&self) -> String {
-        self.json()["digest"].as_str().expect("there is a digest").to_owned()
-    }
 }
 
 #[test]

@@ -10,8 +10,7 @@ use proptest::test_runner::{RngSeed, TestError, TestRunner};
 use rumormill::protocol::{ProtocolEntry, all};
 use rumormill::run::Summary;
 use rumormill::workload::{Metric, Verdict};
-
-use crate::support::{few_or_many, root, run_for};
+use support::{few_or_many, root, run_for};
 
 /// A storm in a small cluster, from which a scenario file is written.
 #[derive(Clone, Debug)]
@@ -173,8 +172,13 @@ fn had_effect(summary: &Summary) -> bool {
 
 #[test]
 fn every_protocol_converges_after_any_storm() {
-    for row in all().iter().filter(|row| !crate::program::PLACEHOLDERS.contains(&row.name)) {
-        assert_converges(row.name, crate::support::fault_tolerant_settings(row.name), row.workload, row.name);
+    for row in all().iter().filter(|row| !crate::built_ins::PLACEHOLDERS.contains(&row.name)) {
+        assert_converges(
+            row.name,
+            crate::built_ins::fault_tolerant_settings(row.name),
+            row.workload,
+            row.name,
+        );
     }
 }
 

@@ -3,10 +3,7 @@
 
 use rumormill::data_folder::DataFolder;
 use serde_json::{Value, json};
-
-use crate::program::{
-    BASIC_TRACING, CommandOutput, TIMEOUT, Workspace, example, fixed_command, skip_without,
-};
+use support::{BASIC_TRACING, CommandOutput, TIMEOUT, Workspace, example, fixed_command, skip_without};
 
 /// A file of format 1, which every later version must read. Its checksum is that of Python's `zlib.crc32`.
 const FORMAT_1: &str = r#"{"format":1,"crc32":1185195447,"data":{"protocol":"gossip","node":"n0","nodes":["n0"],"created_ns":1767225600000000000,"starts":1,"state":[42]}}"#;
@@ -83,7 +80,7 @@ fn served_caspaxos_survives_power_losses_only_with_a_folder() {
         "nemesis": { "kinds": ["crash-all", "crash-in-sync"] },
     });
     let workspace = Workspace::with("power.json", scenario.to_string());
-    let program = crate::program::program().to_str().unwrap();
+    let program = support::program().to_str().unwrap();
     let run = |seed, options: &[&str]| {
         let command = ["run", "power.json", "--seed", seed, "--virtual", "--disk=strict", "--bin", program];
         workspace.run([&command[..], &["--", "serve", "caspaxos"], options].concat())

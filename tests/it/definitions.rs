@@ -6,8 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
-
-use crate::program::Workspace;
+use support::Workspace;
 
 mod membership;
 mod spreading;

@@ -12,8 +12,7 @@ use rumormill::time::{Span, Time};
 use rumormill::value::Value;
 use rumormill::workload::broadcast::{Event, Request};
 use rumormill::workload::{EventCollector, Operation, Phase, ReadOrWrite};
-
-use crate::program::Workspace;
+use support::Workspace;
 
 /// When each value was first delivered to each node.
 #[derive(Clone, Default)]

@@ -8,8 +8,7 @@ use rumormill::scenario::Scenario;
 use rumormill::scenario::document::Document;
 use rumormill::sim::Digest;
 use rumormill::watch::trace::{Header, Tracer};
-
-use crate::support::few_or_many;
+use support::few_or_many;
 
 /// The values of one setting.
 type Setting = (&'static str, &'static [&'static str]);

@@ -4,8 +4,7 @@ mod exact;
 
 use expect_test::{Expect, expect};
 use serde_json::Value;
-
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 fn run(line: &str) -> CommandOutput {
     Workspace::new().run(line.split_whitespace())

@@ -12,8 +12,7 @@ use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::workload::{Entry, EntryOf, HistoryIndex, Outcome, Phase, Problem, Reason, RunContext};
 use rumormill::{Members, NodeId, Value};
 use serde::{Deserialize, Serialize};
-
-use crate::support::run_text;
+use support::run_text;
 
 fn at(millis: u64) -> Time {
     Time::ZERO + Span::from_millis(millis)
@@ -164,7 +163,7 @@ fn evidence_names_the_node_and_the_time_and_numbers_operations_as_traces_do() {
 mod programs {
     use serde_json::{Value as Json, json};
 
-    use crate::program::{BASIC_TRACING, Workspace, skip_without};
+    use support::{BASIC_TRACING, Workspace, skip_without};
 
     /// Echoes, but n1 answers wrongly, or exits if the program has an argument.
     const NODE: &str = r#"

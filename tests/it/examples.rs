@@ -3,8 +3,7 @@
 #[cfg(unix)]
 use std::os::unix::fs::PermissionsExt as _;
 
-use crate::program::{Workspace, skip_without};
-use crate::support::root;
+use support::{Workspace, root, skip_without};
 
 /// Files of the manual that build or measure rumormill itself.
 const NEED_THE_REPOSITORY: [&str; 1] = ["contrib/architectures.sh"];

@@ -17,8 +17,7 @@ use rumormill::sim::deviations::{Deviation, Sent};
 use rumormill::sim::{InjectionPoint, Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Verdict, Workload};
-
-use crate::support::few_or_many;
+use support::few_or_many;
 
 mod command;
 mod found;

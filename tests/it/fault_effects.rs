@@ -1,8 +1,7 @@
 //! What a pass says about faults: it counts those that took effect, each under its own name, and claims
 //! nothing about the others.
 
-use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{BASIC_TRACING, CommandOutput, TRACING, Workspace, root, skip_without};
 
 /// Takes a node down forever.
 const GONE: &str = r#"faults=[{"at":"1s","for":"ever","fault":{"crash":["n2"]}}]"#;

@@ -13,8 +13,9 @@ use rumormill::sim::{Observer, TraceEvent};
 use rumormill::sweep::{SeedOutcome, Tally, sweep};
 use rumormill::time::{Span, Time};
 use rumormill::workload::FaultClass;
+use support::few_or_many;
 
-use crate::support::{fault_tolerant_settings, few_or_many};
+use crate::built_ins::fault_tolerant_settings;
 
 /// A class of faults for one protocol.
 #[derive(Clone, Copy)]
@@ -133,7 +134,7 @@ impl Case<'_> {
 
 #[test]
 fn every_protocol_survives_the_faults_that_its_workload_requires() {
-    for named in all().iter().filter(|named| !crate::program::PLACEHOLDERS.contains(&named.name)) {
+    for named in all().iter().filter(|named| !crate::built_ins::PLACEHOLDERS.contains(&named.name)) {
         for class in named.survives.iter().copied() {
             for (nodes, millis) in [(5, 0), (5, 100), (25, 0), (25, 100)] {
                 let case = Case { named, class, nodes, latency: Span::from_millis(millis) };

@@ -9,8 +9,7 @@ use rumormill::topology::Topology;
 use rumormill::value::Value;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Operation, Phase, ReadOrWrite};
-
-use crate::support::few_or_many;
+use support::few_or_many;
 
 const NODES: u32 = 25;
 const ADDS: u32 = 40;

@@ -3,7 +3,7 @@
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 
-use crate::program::{BASIC_TRACING, CommandOutput, NON_UTF8_NAMES, Workspace, skip_without};
+use support::{BASIC_TRACING, CommandOutput, NON_UTF8_NAMES, Workspace, skip_without};
 
 /// A right-to-left override: a terminal shows the text after it in reverse order.
 const OVERRIDE: char = '\u{202e}';

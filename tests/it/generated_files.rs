@@ -2,8 +2,7 @@
 
 use expect_test::expect_file;
 use rumormill::protocol::{all, schema};
-
-use crate::support::root;
+use support::root;
 
 #[test]
 fn the_schema_matches_the_registry() {

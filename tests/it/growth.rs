@@ -10,8 +10,7 @@ use rumormill::workload::Verdict;
 use rumormill::workload::broadcast::{Broadcast, Request, Response};
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
-
-use crate::support::{few_or_many, run_text};
+use support::{few_or_many, run_text};
 
 /// Returns the CPU time that this thread spends on `work`, in milliseconds.
 fn cpu_millis(work: impl Fn()) -> f64 {

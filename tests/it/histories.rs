@@ -2,7 +2,7 @@
 
 use std::io::Read as _;
 
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 mod own_files;
 

@@ -8,8 +8,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 use serde_json::Value;
-
-use crate::program::{Workspace, fixed_command, program, send_signal};
+use support::{Workspace, fixed_command, program, send_signal};
 
 /// A run that takes minutes.
 const LONG: [&str; 3] = ["thousand-nodes", "--set", "workload.broadcast.time_limit=10000s"];

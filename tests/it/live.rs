@@ -5,9 +5,7 @@ use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value as Json, json};
-
-use crate::program::{TRACING, fixed_command, skip_without};
-use crate::support::root;
+use support::{TRACING, fixed_command, root, skip_without};
 
 struct Server {
     process: Child,

@@ -14,9 +14,7 @@ use rumormill::time::{Span, Time};
 use rumormill::workload::unique_ids::{Request, Response, UniqueIds};
 use rumormill::workload::{Metric, Verdict};
 use serde::{Deserialize, Serialize};
-
-use crate::program::{BASIC_TRACING, CommandOutput, Workspace, skip_without};
-use crate::support::{few_or_many, root};
+use support::{BASIC_TRACING, CommandOutput, Workspace, few_or_many, root, skip_without};
 
 /// A correct node that answers each request after a delay, and handles any number of requests at once.
 struct Slow {

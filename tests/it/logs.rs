@@ -6,8 +6,7 @@ use rumormill::run::{explicit, of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
-
-use crate::support::few_or_many;
+use support::few_or_many;
 
 /// Requests and answers, one per line.
 #[derive(Default)]

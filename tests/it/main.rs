@@ -16,6 +16,7 @@
 
 mod bank;
 mod bridge;
+mod built_ins;
 mod by_hand;
 mod cli;
 mod convergence;
@@ -49,8 +50,6 @@ mod manual;
 mod many_seeds;
 mod member_faults;
 mod models;
-#[allow(unused, reason = "each target of tests uses a part of it")]
-mod needs;
 mod nemeses;
 mod network;
 mod node_logs;
@@ -58,8 +57,6 @@ mod node_states;
 mod own_node;
 mod panic_hook;
 mod pictures;
-#[allow(unused, reason = "each target of tests uses a part of it")]
-mod program;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;
 mod protocols;
@@ -84,7 +81,6 @@ mod short_reports;
 mod shrink;
 mod stdio;
 mod supervision;
-mod support;
 mod sweep;
 mod variation;
 mod why;

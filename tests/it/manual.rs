@@ -2,13 +2,8 @@
 //!
 //! This runs the commands of the README. `tests/long/manual.rs` runs those of all other pages.
 
-mod blocks;
-mod session;
-
-use blocks::{Block, Comparison, Kind, list_pages, parse_blocks, read};
-use session::Session;
-
-use crate::program::{TRACING, find_usage_error, skip_without};
+use support::manual::{Block, Comparison, Kind, Session, list_pages, parse_blocks, read};
+use support::{TRACING, find_usage_error, skip_without};
 
 /// The commands that may be marked as not run, outside the pages of measurements.
 const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
@@ -156,7 +151,10 @@ fn no_quoted_command_is_cut_or_refused() {
     for page in all_pages() {
         for command in quoted_commands(&read(&page)) {
             let words = words_of(&command).unwrap_or_else(|| panic!("{page}: a quote is open: {command}"));
-            refused.extend(find_usage_error(words).map(|error| format!("{page}: {command}\n{error}")));
+            refused.extend(
+                find_usage_error(&rumormill::cli::command(), words)
+                    .map(|error| format!("{page}: {command}\n{error}")),
+            );
         }
     }
     assert!(refused.is_empty(), "{refused}");

@@ -2,9 +2,7 @@
 //! It counts the failures of many seeds and saves the first.
 
 use serde_json::Value as Json;
-
-use crate::program::{Workspace, fixed_command, program, skip_without};
-use crate::support::root;
+use support::{Workspace, fixed_command, program, root, skip_without};
 
 const LOSSY: [&str; 8] = [
     "test",

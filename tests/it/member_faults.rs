@@ -8,8 +8,7 @@ use rumormill::run::{of, read};
 use rumormill::time::Time;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Metric, Verdict};
-
-use crate::program::{TRACING, Workspace, skip_without};
+use support::{TRACING, Workspace, skip_without};
 
 fn run(faults: &str, nemesis: &str) -> rumormill::run::Summary {
     let text = format!(
@@ -102,7 +101,7 @@ fn the_python_example_passes() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
-    let node = crate::support::root().join("examples/membership.py");
+    let node = support::root().join("examples/membership.py");
     let node = node.to_str().unwrap();
     let ran = Workspace::new().run_verbose([
         "test",

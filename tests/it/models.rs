@@ -11,8 +11,7 @@ use rumormill::workload::model::{Linearizable, Model};
 use rumormill::workload::{Entry, HistoryIndex, Outcome, Phase, Reason, RunContext, Verdict};
 use rumormill::{Members, NodeId, Value};
 use serde::{Deserialize, Serialize};
-
-use crate::support::{few_or_many, run_text};
+use support::{few_or_many, run_text};
 
 /// Two queues. With `HINTS`, the model declares its reads and its keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

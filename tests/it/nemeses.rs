@@ -10,9 +10,9 @@ use rumormill::sim::fault::Fault;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{FaultClass, Verdict};
 use serde_json::{Value, json};
+use support::{Workspace, few_or_many};
 
-use crate::program::Workspace;
-use crate::support::{fault_tolerant_settings, few_or_many};
+use crate::built_ins::fault_tolerant_settings;
 
 /// Returns the faults that a nemesis draws for three nodes in 10 s.
 fn draw(nemesis: &Value, seed: u64) -> Vec<Fault> {
@@ -109,11 +109,11 @@ fn impossible_settings_are_explained() {
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn a_program_that_answers_before_its_sync_fails_and_a_right_one_survives_the_swarm() {
-    use crate::program::{TRACING, skip_without};
+    use support::{TRACING, skip_without};
     if skip_without(&["python3", TRACING]) {
         return;
     }
-    let (workspace, node) = (Workspace::new(), crate::support::root().join("tests/fixtures/synced_set.py"));
+    let (workspace, node) = (Workspace::new(), support::root().join("tests/fixtures/synced_set.py"));
     let test = |options: &str, argument: &str| {
         workspace.shell(&format!(
             "\"$RUMORMILL\" test -w g-set --virtual --disk --node-count 1 --time-limit 2 --settle 1 --rate 20 {options} --bin python3 -- -S \"{}\" {argument}",

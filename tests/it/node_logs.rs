@@ -17,8 +17,7 @@ use rumormill::watch::export::{Exporter, Format, Part};
 use rumormill::watch::recording::Recorder;
 use rumormill::watch::transcript::{Transcript, Window};
 use rumormill::workload::echo::{Echo, Request, Response};
-
-use crate::program::{CommandOutput, Workspace, example};
+use support::{CommandOutput, Workspace, example};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;

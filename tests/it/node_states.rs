@@ -2,8 +2,7 @@
 
 use expect_test::expect;
 use serde_json::json;
-
-use crate::program::{CommandOutput, Workspace, example, fixed_command};
+use support::{CommandOutput, Workspace, example, fixed_command};
 
 /// Writes a scenario for a ring of three nodes, in which this value never reaches n2.
 fn losing(value: i64) -> Workspace {

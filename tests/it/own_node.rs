@@ -3,8 +3,7 @@
 
 use std::process::Output;
 
-use crate::program::{Workspace, example, fixed_command};
-use crate::support::{root, with_input};
+use support::{Workspace, example, fixed_command, root, with_input};
 
 fn text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()

@@ -7,8 +7,7 @@ use std::sync::Mutex;
 use rumormill::cluster::{Cluster, ms};
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{QuietPanics, catch_node_panic};
-
-use crate::program::fixed_command;
+use support::fixed_command;
 
 fn drop_a_cluster() {
     Cluster::<Gossip>::new(2).start().run_for(ms(10));

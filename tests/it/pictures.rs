@@ -6,9 +6,7 @@ use std::path::Path;
 use std::process::Output;
 
 use serde_json::Value as Json;
-
-use crate::program::{BASIC_TRACING, fixed_command, skip_without};
-use crate::support::root;
+use support::{BASIC_TRACING, fixed_command, root, skip_without};
 
 /// Runs the program in a folder.
 fn rumormill(folder: &Path, arguments: &[&str]) -> Output {

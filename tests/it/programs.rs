@@ -1,7 +1,6 @@
 //! One quick test of each feature for programs of the user. `tests/long/` has the whole suites.
 
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
-use crate::support::root;
+use support::{CommandOutput, TRACING, Workspace, assert_says, root, skip_without};
 
 /// A server that stores a line for each of its starts.
 const STORE: &str = r#"

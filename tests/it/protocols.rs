@@ -11,9 +11,7 @@ use rumormill::time::Span;
 use rumormill::workload::Verdict;
 use rumormill::workload::echo::{Echo, Request, Response};
 use serde_json::{Value, json};
-
-use crate::program::Workspace;
-use crate::support::{run_for, run_text};
+use support::{Workspace, run_for, run_text};
 
 mod corrupt_messages;
 
@@ -199,9 +197,7 @@ fn fast_retries_during_a_partition_of_a_long_run_are_no_storm() {
 #[test]
 fn null_for_a_setting_that_cannot_be_off_gives_a_note() {
     let notes = |set: &str| {
-        crate::program::Workspace::new()
-            .run(["check", "quickstart", "--set", &format!("protocol={set}")])
-            .stderr
+        support::Workspace::new().run(["check", "quickstart", "--set", &format!("protocol={set}")]).stderr
     };
     let note = notes(r#"{"gossipsub":{"heartbeat":null}}"#);
     assert!(note.contains("protocol.gossipsub.heartbeat cannot be switched off"), "{note}");

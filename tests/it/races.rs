@@ -10,12 +10,10 @@ use rumormill::workload::txn::register::Registers;
 use rumormill::workload::txn::step::Step;
 use rumormill::workload::txn::{Request, Response, RwRegister};
 use serde::{Deserialize, Serialize};
+use support::{TRACING, Workspace, few_or_many, root, run_text, skip_without};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-use crate::program::{TRACING, Workspace, skip_without};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-use crate::support::root;
-use crate::support::{few_or_many, run_text};
 
 /// A node with registers, which sends each write to all others.
 struct Replicator {

@@ -7,8 +7,7 @@ use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::wire::{Envelope, write_line};
 use rumormill::workload::Metric;
-
-use crate::program::Workspace;
+use support::Workspace;
 
 /// Two regions of four nodes, with 5 ms within and 80 ms between them.
 const REGIONS: &str =

@@ -4,8 +4,7 @@
 
 use rumormill::protocol::relay::Relay;
 use rumormill::workload::{Metric, Verdict};
-
-use crate::support::{few_or_many, run_text};
+use support::{few_or_many, run_text};
 
 /// Returns the mean number of messages per operation, and the greatest median and maximum of stable latency
 /// in ms.

@@ -8,9 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 
 use rumormill::sim::ENGINE;
-
-use crate::program::{TRACING, fixed_command, skip_without};
-use crate::support::root;
+use support::{TRACING, fixed_command, root, skip_without};
 
 /// A release with its files and results.
 struct Release {

@@ -15,9 +15,9 @@ use std::path::{Path, PathBuf};
 
 use options::Options;
 use scenarios::Scenarios;
+use support::{TRACING, root, skip_without};
 
-use crate::program::{PLACEHOLDERS, TRACING, skip_without};
-use crate::support::root;
+use crate::built_ins::PLACEHOLDERS;
 
 mod options;
 mod output;

@@ -2,8 +2,7 @@
 
 use expect_test::expect;
 use rumormill::sim::ENGINE;
-
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 /// Two values spread along a line of three nodes, and a partition loses one of them.
 const LINE: &str = r#"{

@@ -1,8 +1,7 @@
 //! Reports must not hide problems: slow values behind a median, storms without effect, clients without
 //! answers.
 
-use crate::program::{CommandOutput, Workspace};
-use crate::support::run_for;
+use support::{CommandOutput, Workspace, run_for};
 
 /// Runs a built-in scenario with some keys changed.
 fn run(scenario: &str, set: &[&str]) -> CommandOutput {
@@ -356,7 +355,7 @@ fn a_partition_among_nodes_that_send_nothing_has_no_useless_advice() {
 
 #[test]
 fn warnings_of_one_kind_are_counted_across_seeds_whatever_their_words() {
-    if crate::program::skip_without(&[crate::program::TRACING]) {
+    if support::skip_without(&[support::TRACING]) {
         return;
     }
     // Each client answers one request, and exits during the next.

@@ -7,9 +7,7 @@ use rumormill::run::{of, read};
 use rumormill::sim::{Cause, Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Metric;
-
-use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::{few_or_many, root, run_for};
+use support::{BASIC_TRACING, CommandOutput, TRACING, Workspace, few_or_many, root, run_for, skip_without};
 
 /// Creates a node in Python with the library in contrib/nodes, from a statement per type of message.
 /// A statement can use `node`, `values` (a list), `body` and `src`.

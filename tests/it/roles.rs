@@ -11,8 +11,7 @@ use rumormill::workload::echo::{self, Echo};
 use rumormill::{NodeId, Value};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-
-use crate::support::run_text;
+use support::run_text;
 
 type Tiers = Roles<Front, Roles<Store<true>, Store<false>>>;
 

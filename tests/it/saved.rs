@@ -1,7 +1,7 @@
 //! Files can be saved by editors, shells, spreadsheets and git without a change of the result.
 //! Otherwise the error names the cause and its line.
 
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 const SCENARIO: &str = r#"{
   "name": "saved", "nodes": 3, "seed": 7,

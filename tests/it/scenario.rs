@@ -14,9 +14,9 @@ use rumormill::sim::fault::{Fault, FaultKind};
 use rumormill::time::Span;
 use rumormill::wire::Payload as _;
 use rumormill::workload::Phase;
+use support::Workspace;
 
-use crate::program::Workspace;
-use crate::support::run_named;
+use crate::built_ins::run_named;
 
 mod edges_file;
 mod graph_files;
@@ -168,7 +168,7 @@ fn check_prints_an_equivalent_scenario() {
         // The large scenarios take seconds, so only `just thorough` runs them.
         let nodes =
             serde_json::from_str::<serde_json::Value>(&full.stdout).unwrap()["nodes"].as_u64().unwrap();
-        if nodes <= crate::support::few_or_many(100, u64::MAX) {
+        if nodes <= support::few_or_many(100, u64::MAX) {
             assert_eq!(digest(&text, &[]), digest(&full.stdout, &[]), "{name}");
         }
     }

@@ -10,8 +10,9 @@ use rumormill::scenario::Scenario;
 use rumormill::scenario::document::Document;
 use rumormill::scenario::expect::Expect;
 use rumormill::sim::ENGINE;
+use support::root;
 
-use crate::support::{root, run_named};
+use crate::built_ins::run_named;
 
 fn files() -> Vec<PathBuf> {
     let folder = |name: &str| std::fs::read_dir(root().join(name)).unwrap();

@@ -17,8 +17,7 @@ use rumormill::workload::{Operation, Outcome, Phase, ReadOrWrite};
 use rumormill::{Value, node::EffectOf};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-
-use crate::program::Workspace;
+use support::Workspace;
 
 #[derive(Debug, Default)]
 struct ServiceClient {

@@ -2,9 +2,7 @@
 //! get.
 
 use expect_test::expect;
-
-use crate::program::{BASIC_TRACING, CommandOutput, TRACING, Workspace, program, skip_without};
-use crate::support::{few_or_many, root};
+use support::{BASIC_TRACING, CommandOutput, TRACING, Workspace, few_or_many, program, root, skip_without};
 
 /// Options of `test` under which gossip loses values in some seeds.
 const LOSSY: &str = "test -w broadcast -p gossip:anti_entropy=null --loss 0.1 --time-limit 2";

@@ -9,9 +9,7 @@ use rumormill::scenario::Scenario;
 use rumormill::shrink::{End, Reason, Shrinker, shrink};
 use rumormill::sim::fault::FaultKind;
 use rumormill::workload::Verdict;
-
-use crate::program::{DEV_FULL, Workspace, skip_without};
-use crate::support::few_or_many;
+use support::{DEV_FULL, Workspace, few_or_many, skip_without};
 
 mod search;
 

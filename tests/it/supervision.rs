@@ -2,8 +2,7 @@
 
 use rumormill::cluster::{Cluster, secs};
 use rumormill::run::assert_seeds_pass;
-
-use crate::program::{CommandOutput, Workspace, assert_says, example, fixed_command};
+use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
 
 #[path = "../fixtures/unruly.rs"]
 mod unruly;

@@ -2,8 +2,7 @@
 //! refuse.
 
 use serde_json::Value as Json;
-
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 mod answers;
 mod brief;

@@ -7,9 +7,7 @@ use rumormill::scenario::Scenario;
 use rumormill::workload::Verdict;
 use rumormill::workload::echo::{Request, Response};
 use serde_json::{Value, json};
-
-use crate::program::{CommandOutput, Workspace, assert_says, example, fixed_command};
-use crate::support::with_input;
+use support::{CommandOutput, Workspace, assert_says, example, fixed_command, with_input};
 
 #[path = "../fixtures/cached_echo.rs"]
 mod cached_echo;

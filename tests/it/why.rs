@@ -7,8 +7,7 @@ use rumormill::rng::Reseed;
 use rumormill::run::{explicit, of, read};
 use rumormill::time::{Span, Time};
 use rumormill::watch::transcript::{Transcript, Window};
-
-use crate::program::Workspace;
+use support::Workspace;
 
 /// A value passes along a line of three nodes without retries. The last link may lose it at 5.010 s.
 const CHANCE: &str = r#"{

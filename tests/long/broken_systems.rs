@@ -8,9 +8,7 @@
 use std::sync::LazyLock;
 
 use rumormill::rng::Key;
-
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::few_or_many;
+use support::{CommandOutput, TRACING, Workspace, few_or_many, skip_without};
 
 mod clients;
 mod nodes;

@@ -2,8 +2,9 @@
 //!
 //! A boot that is slow never ends here, so a command that awaits it hangs on any machine.
 
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+
 use crate::hunt_plan::planted;
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 const ENDLESS: &str = "while sleep 0.001; do :; done";
 

@@ -4,8 +4,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-
-use crate::program::{
+use support::{
     CommandOutput, TIMEOUT, TRACING, Workspace, assert_says, fixed_command, program, skip_without,
 };
 

@@ -1,6 +1,6 @@
 //! Tests in CI: `regress`, stopping early, JUnit files, annotations, and the examples of the guide.
 
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 mod early_stop;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -1,7 +1,7 @@
 //! `--server`, `--ready`, `--setup`, `--client` and the workload `command`, with the server of
 //! tests/fixtures/set_server.py.
 
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 const SERVER: &str = "--server 'python3 -S set.py server'";
 const FORGETFUL_SERVER: &str = "--server 'python3 -S set.py server forgetful'";

@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use support::{assert_says, few_or_many};
 
 use crate::hunt_plan::planted;
-use crate::program::assert_says;
-use crate::support::few_or_many;
 
 /// The lanes of the service, each with the beginning of its hosts' names in a trace.
 const HOSTS: [(&str, &str); 4] = [("client", "c"), ("db", "n0"), ("app0", "n1"), ("app1", "n2")];

@@ -4,10 +4,9 @@
 //! `tests/it/diagrams/scripted.rs` has further cases, whose events are written by hand.
 
 use serde_json::{Value, json};
+use support::{CommandOutput, TRACING, Workspace, assert_says, root, skip_without};
 
 use crate::hunt_plan::planted;
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
-use crate::support::root;
 
 fn with_fixtures(text: &str) -> String {
     text.replace("FIXTURES", &root().join("tests/fixtures").to_string_lossy())

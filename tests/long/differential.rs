@@ -5,8 +5,7 @@
 //! may be slow. It has [`VIRTUAL_SECONDS`] to finish, and uses only loopback addresses and its working
 //! directory.
 
-use crate::program::{NAMESPACES, TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{NAMESPACES, TRACING, Workspace, root, skip_without};
 
 /// Length of a simulated run.
 const VIRTUAL_SECONDS: u32 = 60;

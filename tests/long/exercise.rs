@@ -1,7 +1,7 @@
 //! `exercise`: right solutions pass, whatever their style, and each wrong one is told its mistake and no
 //! other.
 
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 /// Judges tests/fixtures/student.py with these arguments. Returns `None` if this machine cannot.
 fn judge(arguments: &str) -> Option<CommandOutput> {

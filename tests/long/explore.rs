@@ -1,9 +1,7 @@
 //! `explore` tries the states of a program's disk, and says when no crash could come during a recovery.
 
 use serde_json::json;
-
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{CommandOutput, TRACING, Workspace, root, skip_without};
 
 fn explore(options: &str) -> CommandOutput {
     let add =

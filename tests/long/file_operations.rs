@@ -1,9 +1,7 @@
 //! The file operations of programs in traces, and the words for what a power loss has lost.
 
 use expect_test::expect;
-
-use crate::program::{TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{TRACING, Workspace, root, skip_without};
 
 /// Runs snapshot_set.c with three additions and then a power loss.
 /// Returns the workspace, with the trace in `trace.jsonl`.

@@ -1,6 +1,6 @@
 //! How programs start in virtual time. Processes of many runs are forked from one that has already started,
 //! and each behaves like a process that was started for its run alone.
-use crate::program::{TRACING, Workspace, skip_without};
+use support::{TRACING, Workspace, skip_without};
 
 const SCENARIO: &str = r#"{ "name": "small", "nodes": 2, "settle": "1s", "protocol": { "gossip": {} },
     "workload": { "broadcast": { "rate": 5.0, "time_limit": "2s" } } }"#;

@@ -1,6 +1,6 @@
 //! The explanation of values that are lost because nodes forward them only once, to random peers.
 
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 /// Tests tests/fixtures/gossiper.py with these options and flags. Returns `None` if this machine cannot.
 fn test(options: &str, flags: &str) -> Option<CommandOutput> {

@@ -2,9 +2,7 @@
 
 use expect_test::expect;
 use serde_json::{Value, json};
-
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{CommandOutput, TRACING, Workspace, root, skip_without};
 
 const SET_SERVER: &str = "python3 -S set_server.py server";
 

@@ -5,9 +5,7 @@ use std::path::Path;
 
 use rumormill::scenario::Date;
 use serde_json::Value;
-
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{CommandOutput, TRACING, Workspace, root, skip_without};
 
 const TEST: &str = "\"$RUMORMILL\" test -w echo --node-count 1 --rate 1 --time-limit 6";
 const NODE: &str = "--logs logs --virtual --bin python3 -- node.py";

@@ -8,8 +8,8 @@ use rumormill::protocol::caspaxos::CasPaxos;
 use rumormill::run::{explicit, of, read};
 use rumormill::strategy::storms;
 use serde_json::{Value, json};
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 use crate::seed_search::find_seed;
 
 /// A hunt for a protocol that loses values in a partition or a crash.

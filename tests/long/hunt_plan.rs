@@ -2,10 +2,9 @@
 //! `--for`.
 
 use serde_json::{Value, json};
+use support::{CommandOutput, TRACING, Workspace, assert_says, root, skip_without};
 
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 use crate::seed_search::find_seed;
-use crate::support::root;
 
 const SERVICE: &str = "--system service.toml --jobs 1";
 const COUNTER: &str = "-w g-counter --bin ./counter --virtual --node-count 3 --jobs 1";

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use serde_json::{Value, json};
-
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 const FILE: &str = "\
 name = 'jobs'

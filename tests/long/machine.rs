@@ -4,7 +4,8 @@
 //! Tests that try a change run in private namespaces, on mocks, so not even a defect lets them change the
 //! real machine.
 
-use crate::program::{CommandOutput, NAMESPACES, OTHER_USERS, TRACING, Workspace, assert_says, skip_without};
+use support::{CommandOutput, NAMESPACES, OTHER_USERS, TRACING, Workspace, assert_says, skip_without};
+
 use crate::program_disks::{self, fault, run_script, script_command};
 
 /// Returns a folder with a system whose two nodes run a script, and are ready when that has succeeded.

@@ -52,16 +52,10 @@ mod known_failures;
 mod machine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod manual;
-#[path = "../it/needs.rs"]
-#[allow(unused, reason = "each target of tests uses a part of it")]
-mod needs;
 mod printed_commands;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod private_files;
 mod process;
-#[path = "../it/program.rs"]
-#[allow(unused, reason = "each target of tests uses a part of it")]
-mod program;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod program_disks;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -81,9 +75,6 @@ mod stepped;
 mod steps;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod stops;
-#[path = "../it/support.rs"]
-#[allow(unused, reason = "each target of tests uses a part of it")]
-mod support;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod system_files;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

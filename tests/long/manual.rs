@@ -1,16 +1,8 @@
 //! Runs the commands on every page of the manual.
 //! With PAGE=WORD, it runs only the pages whose path has that word.
 
-#[path = "../it/manual/blocks.rs"]
-mod blocks;
-#[path = "../it/manual/session.rs"]
-mod session;
-
-use blocks::{Kind, list_pages, parse_blocks, read};
-use session::Session;
-
-use crate::program::{TRACING, skip_without};
-use crate::support::root;
+use support::manual::{Kind, Session, list_pages, parse_blocks, read};
+use support::{TRACING, root, skip_without};
 
 /// The page that builds a crate, and so has a test of its own.
 const RUST_TUTORIAL: &str = "docs/tutorials/rust.md";

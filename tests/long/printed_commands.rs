@@ -3,8 +3,7 @@
 use std::process::Command;
 
 use rumormill::text::shell_word;
-
-use crate::program::{TRACING, Workspace, find_usage_error, program, skip_without};
+use support::{TRACING, Workspace, find_usage_error, program, skip_without};
 
 /// Arguments that a shell, a terminal or a CI log would change.
 const ODD_WORDS: [&str; 9] = [
@@ -58,7 +57,7 @@ fn every_command_in_a_report_runs() {
         "lossy-without-repair --set nodes=4 --set network.loss=0.5 --set workload.broadcast.time_limit=1s";
     let test = "test -w broadcast -p gossip:anti_entropy=null --loss 0.5 --time-limit 1";
     let workspace = Workspace::new();
-    let history = crate::support::root().join("examples/stale-read.jsonl");
+    let history = support::root().join("examples/stale-read.jsonl");
     workspace.write("history.jsonl", std::fs::read(history).unwrap());
     for line in [
         "new mine --nodes 4".to_owned(),
@@ -104,7 +103,11 @@ fn every_command_in_help_pages_and_next_steps_parses() {
     for command in commands {
         let command = command.split(['|', '>']).next().filter(|_| !command.contains('\'')).unwrap_or(command);
         let words = workspace.shell(&format!("printf '%s\\n' {command}")).stdout;
-        assert_eq!(find_usage_error(words.lines().map(str::to_owned).collect()), None, "{command}");
+        assert_eq!(
+            find_usage_error(&rumormill::cli::command(), words.lines().map(str::to_owned).collect()),
+            None,
+            "{command}"
+        );
     }
 }
 

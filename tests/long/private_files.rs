@@ -4,9 +4,9 @@
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram, UnixListener};
 
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace, few_or_many};
+
 use crate::program_disks::{fault, run_script, script_command, workspace};
-use crate::support::few_or_many;
 
 /// Returns the names, permissions, link counts, sizes and times of all that is in a folder.
 fn describe(workspace: &Workspace, folder: &str) -> String {

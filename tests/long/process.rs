@@ -10,11 +10,9 @@ use std::time::{Duration, Instant};
 
 use indexmap::IndexMap;
 use serde_json::value::RawValue;
-
-use crate::program::{
-    CommandOutput, TIMEOUT, TRACING, Workspace, example, fixed_command, send_signal, skip_without,
+use support::{
+    CommandOutput, TIMEOUT, TRACING, Workspace, example, fixed_command, root, send_signal, skip_without,
 };
-use crate::support::root;
 
 mod kills;
 mod maelstrom;

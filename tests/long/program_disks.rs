@@ -4,9 +4,9 @@
 use std::process::Stdio;
 
 use serde_json::{Value, json};
-
-use crate::program::{CommandOutput, OTHER_USERS, TRACING, Workspace, fixed_command, program, skip_without};
-use crate::support::{few_or_many, root};
+use support::{
+    CommandOutput, OTHER_USERS, TRACING, Workspace, few_or_many, fixed_command, program, root, skip_without,
+};
 
 /// A test of one node with about five crashes. The name of the node's script and its arguments follow.
 const CRASHES: &str = "--virtual --node-count 1 --time-limit 1 --rate 100 --timeout 0.05 --nemesis crash --nemesis-interval 0.1 \

@@ -2,8 +2,7 @@
 //! tests/it/liars/recovery.rs has the same for Rust nodes.
 
 use serde_json::Value as Json;
-
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 /// A crash of n0 after the last request, so that only the final requests can show what it has done.
 const LAST_CRASH: &str = r#"--set 'faults=[{"at": "990ms", "for": "10ms", "fault": {"crash": ["n0"]}}]'"#;

@@ -1,7 +1,7 @@
 //! Finds the seed to which a hunt gives a certain kind of run, so that no test relies on the order of the
 //! plan.
 
-use crate::program::CommandOutput;
+use support::CommandOutput;
 
 /// The number of seeds among which every strategy must have had a run.
 const EARLY_SEEDS: u64 = 40;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::program::{TRACING, Workspace, skip_without};
-use crate::support::{few_or_many, root};
+use support::{TRACING, Workspace, few_or_many, root, skip_without};
 
 /// Runs a server of tests/fixtures/servers.py several times, asserts that the runs pass with one digest, and
 /// returns what the nodes log.

@@ -4,7 +4,7 @@
 //! Memory is only said to be short: the tests replace the files that report it, in a mount namespace of their
 //! own.
 
-use crate::program::{CommandOutput, OTHER_USERS, TRACING, WITHOUT_PROC, Workspace, skip_without};
+use support::{CommandOutput, OTHER_USERS, TRACING, WITHOUT_PROC, Workspace, skip_without};
 
 const TEST: &str =
     "\"$RUMORMILL\" test -w command --time-limit 1 --ready true --client true --server '. ./server.sh'";

@@ -1,7 +1,7 @@
 //! Programs whose UDP and TCP sockets are simulated.
 //! `tests/fixtures/unchanged/try.sh` tests other runtimes than Python.
 
-use crate::program::{CommandOutput, TRACING, WITHOUT_NETWORK, Workspace, skip_without};
+use support::{CommandOutput, TRACING, WITHOUT_NETWORK, Workspace, skip_without};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const TEST: &str = "\"$RUMORMILL\" test --verbose --virtual --sockets";

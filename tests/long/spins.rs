@@ -1,6 +1,7 @@
 //! Threads that never make a system call: those that spin are parked, and other loops are named.
 
-use crate::program::{Workspace, assert_says, skip_without};
+use support::{Workspace, assert_says, skip_without};
+
 use crate::program_disks::{script_command, workspace};
 
 /// Returns a folder in which `./spin` is spinners.c, compiled with these options.

@@ -1,7 +1,6 @@
 //! Stalls of threads find races in traced programs, and blame no program that has none.
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{CommandOutput, TRACING, Workspace, root, skip_without};
 
 const TEST: &str = "\"$RUMORMILL\" test -w unique-ids --virtual --bin ./counter --node-count 1 --concurrency 4 --rate 100 --time-limit 0.5";
 

@@ -1,7 +1,7 @@
 //! Programs in virtual time. Failures of suitable programs can be repeated and shrunk.
 //! Others are reported with the reason.
 
-use crate::program::{CommandOutput, TRACING, WITHOUT_PROC, Workspace, skip_without};
+use support::{CommandOutput, TRACING, WITHOUT_PROC, Workspace, skip_without};
 
 /// An echo node in shell that reports when it is idle. `$1` is its mistake, which it makes with the request
 /// number 3. Some of the unexpected output arrives while the node has new input, so it prints that output

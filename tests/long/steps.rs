@@ -1,9 +1,9 @@
 //! What counts as a step, and what a saved failure remembers of its steps.
 
 use serde_json::Value;
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 use crate::hunt_plan::planted;
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 const FIRST_RUN: &str = "hunt --seed 0 --jobs 1 --nemesis-interval 1 --budget 0s";
 

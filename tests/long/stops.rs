@@ -1,8 +1,7 @@
 //! The number of ptrace stops, which determines the speed of traced programs.
 //! The counts vary a little with the load of the machine.
 
-use crate::program::{TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{TRACING, Workspace, root, skip_without};
 
 struct Run {
     stops: f64,

@@ -1,7 +1,7 @@
 //! `rumormill.toml`. Most systems here are shell commands, which start quickly.
 //! Those that need a network use tests/fixtures/set_server.py.
 
-use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
+use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 mod checks;
 mod connections;

@@ -2,8 +2,7 @@
 //! ask for it, and smaller scenarios can be passed by a correct program.
 
 use serde_json::{Value, json};
-
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use support::{CommandOutput, TRACING, Workspace, skip_without};
 
 /// A node that forwards each new value to all neighbours, or with the argument `lazy` only to the first one.
 const NODE: &str = r#"

@@ -1,6 +1,6 @@
 //! The program on systems that refuse threads, and programs with many threads in virtual time.
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use support::{CommandOutput, TRACING, Workspace, skip_without};
 
 /// Runs the program on a system that refuses all threads, because their stacks are too large.
 fn run_without_threads(args: &[&str]) -> CommandOutput {

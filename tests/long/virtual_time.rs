@@ -1,6 +1,7 @@
 //! What programs see in virtual time: the clock, random numbers, and their child processes.
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use support::{CommandOutput, TRACING, Workspace, skip_without};
+
 use crate::program_disks::{run_script, script_command, workspace};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");

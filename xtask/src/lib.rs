@@ -9,9 +9,6 @@ pub mod fuzz;
 mod liars;
 pub mod pages;
 pub mod search;
-#[path = "../../tests/it/support.rs"]
-#[expect(dead_code, clippy::unwrap_used, reason = "tests need more of it")]
-mod support;
 
 /// Returns the root folder of the repository.
 pub fn root() -> &'static Path {

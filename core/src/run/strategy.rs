@@ -8,6 +8,7 @@
 //! `max_shrink_iters`. Some hundreds of iterations are needed.
 //!
 //! ```
+//! # use rumormill_core as rumormill;
 //! use proptest::prelude::*;
 //! use rumormill::protocol::gossip::Gossip; // or a node of your own
 //! use rumormill::strategy::storms;

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
+use support::{BASIC_TRACING, Workspace, few_or_many, root, skip_without};
 
 use super::{Choices, Run, names, quantile, text};
-use crate::program::{BASIC_TRACING, Workspace, skip_without};
-use crate::support::{few_or_many, root};
 
 /// What an outsider knows about one value.
 #[derive(Default)]

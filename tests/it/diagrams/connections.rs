@@ -10,8 +10,7 @@ use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
 use rumormill::watch::transcript::Window;
 use rumormill::wire::JsonBody;
-
-use crate::support::root;
+use support::root;
 
 const CLIENT: usize = 0;
 const SERVER: usize = 1;

@@ -10,9 +10,8 @@ use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::{NodeId, Value};
 use rumormill_core::internal::{Colour, DiagramStyle, Focus, Row, Selection, Shape, Timeline, draw_diagram};
 use serde::{Deserialize, Serialize};
+use support::few_or_many;
 use unicode_width::UnicodeWidthStr as _;
-
-use crate::support::few_or_many;
 
 /// A register that answers at once, and copies writes around a ring.
 /// Each message and log line names its chain and its place in it.

@@ -5,9 +5,7 @@ use rumormill::Value;
 use rumormill::protocol::flood::Flood;
 use rumormill::run::{of, read};
 use rumormill::watch::sequence_diagram::SequenceDiagram;
-
-use crate::program::{BASIC_TRACING, Workspace, skip_without};
-use crate::support::root;
+use support::{BASIC_TRACING, Workspace, root, skip_without};
 
 mod connections;
 mod laws;

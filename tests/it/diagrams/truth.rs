@@ -9,10 +9,10 @@ use rumormill::sim::{MultiObserver, Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill_core::internal::{Focus, LaneState, Mark, Row, Shape, Timeline};
 use serde_json::{Value as Json, json};
+use support::few_or_many;
 
 use super::laws::Ring;
 use super::replicas::List;
-use crate::support::few_or_many;
 
 /// What a row can claim about an event, besides its time and its text.
 #[derive(Clone, Copy, Debug, PartialEq)]

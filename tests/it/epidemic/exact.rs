@@ -8,9 +8,9 @@ use proptest::prelude::*;
 use rumormill::epidemic::exact::{Work, answer, answer_within};
 use rumormill::epidemic::{Answer, Method, Mode, NoAnswer, Sender, Setting, approximate, formula};
 use rumormill::ratio::Chance;
+use support::few_or_many;
 
 use self::enumeration::enumerate;
-use crate::support::few_or_many;
 
 const ONCE: Mode = Mode::PushOnce(Sender::Drawn);
 /// Enough work for every mode except limited with many states.

@@ -1,8 +1,7 @@
 //! The command `explore`: its output does not depend on threads, shards or interruptions.
 
 use rumormill::explore::Kind;
-
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 /// Three nodes that send each value once, so two lost messages break them.
 const WEAK: &str = r#"{

@@ -3,8 +3,9 @@
 
 use std::io::Read as _;
 
+use support::Workspace;
+
 use super::{BAD_HISTORY, FAIL, PASS, assert_result, edn, judge, sequential};
-use crate::program::Workspace;
 
 /// Returns JSON Lines with one operation each second, from the keys besides `client`, `start` and `end`.
 fn plain(operations: &[&str]) -> String {

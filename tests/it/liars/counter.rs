@@ -8,9 +8,9 @@ use rumormill::time::Span;
 use rumormill::workload::counter::{Event, PnCounter, Request, Response, Slot};
 use rumormill::workload::{Metric, Verdict};
 use serde::{Deserialize, Serialize};
+use support::{few_or_many, run_text};
 
 use super::{Liar, Lie, Mistake, NO_LIE};
-use crate::support::{few_or_many, run_text};
 
 /// A slot with the sums of its increments and of its decrements.
 type Entry = (Slot, u64, u64);

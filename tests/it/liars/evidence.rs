@@ -16,9 +16,9 @@ use rumormill::workload::{
     Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
     Workload, lin_kv,
 };
+use support::few_or_many;
 
 use super::Liar;
-use crate::support::few_or_many;
 
 /// Number of problems of each kind and run whose evidence is judged again.
 const REJUDGED_PER_KIND: usize = 3;

@@ -11,9 +11,9 @@ use rumormill::workload::{
 };
 use rumormill::{Members, NodeId};
 use serde::{Deserialize, Serialize};
+use support::run_text;
 
 use super::{Lie, NO_LIE};
-use crate::support::run_text;
 
 /// A workload whose judge accepts every history.
 struct Roll;

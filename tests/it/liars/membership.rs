@@ -10,9 +10,9 @@ use rumormill::time::{Span, Time};
 use rumormill::workload::Verdict;
 use rumormill::workload::membership::{Event, Membership, Request, Response};
 use serde::{Deserialize, Serialize};
+use support::run_text;
 
 use super::{Liar, Lie, Mistake};
-use crate::support::run_text;
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

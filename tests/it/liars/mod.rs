@@ -12,8 +12,7 @@ use rumormill::shrink::End;
 use rumormill::workload::{Metric, Problem, Verdict, Workload};
 use rumormill_core::internal::{ExplicitRecorder, Search};
 use serde::{Deserialize, Serialize};
-
-use crate::support::{few_or_many, run_text};
+use support::{few_or_many, run_text};
 
 /// Declares the tests of the liars in a file.
 macro_rules! test_liars {

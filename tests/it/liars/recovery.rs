@@ -11,9 +11,9 @@ use rumormill::time::{Span, Time};
 use rumormill::value::Value;
 use rumormill::workload::Verdict;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
+use support::run_text;
 
 use super::{Lie, NO_LIE};
-use crate::support::run_text;
 
 /// What n0 does after a restart.
 const IS_DEAD: u8 = 1;

@@ -154,7 +154,7 @@ test_liars!(FaultyStore<Lists>, FaultyStore<Registers>);
 #[cfg(unix)]
 #[test]
 fn the_report_of_a_pass_says_what_a_model_leaves_out() {
-    let workspace = crate::program::Workspace::new();
+    let workspace = support::Workspace::new();
     let report = |model: &str| {
         workspace.shell(&format!(
             "$RUMORMILL test --verbose -w txn-rw-register -p txn-rw-register --time-limit 2 --consistency-models {model}"

@@ -14,8 +14,7 @@ use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Metric, Verdict};
 use rumormill::{ByteSize, NodeId};
 use serde_json::{Value, json};
-
-use crate::program::{BASIC_TRACING, Workspace, skip_without};
+use support::{BASIC_TRACING, Workspace, skip_without};
 
 /// Returns a scenario in which n0 floods one value along a line of 11 nodes without retries, with `changes`
 /// merged in.
@@ -438,7 +437,7 @@ fn programs_get_real_texts_whose_copies_are_counted() {
         return;
     }
     let workspace = Workspace::new();
-    let program = crate::support::root().join("examples/forwards_once.py");
+    let program = support::root().join("examples/forwards_once.py");
     std::fs::copy(program, workspace.path("node.py")).unwrap();
     let command = "test -w broadcast --bin ./node.py --virtual --topology total --node-count 4 --latency 10 --time-limit 3 --json";
     let output = workspace.run_verbose(format!("{command} --size 10kB --set expect.rmr=3").split(' '));

@@ -1,9 +1,9 @@
 //! The stderr of programs on the timeline: traced, forked, in lockstep, with sockets, and in real time.
 
 use expect_test::expect;
+use support::{CommandOutput, TRACING, Workspace, skip_without};
 
 use super::{ALL_OPTIONS, scenario};
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/talking_node.py");
 

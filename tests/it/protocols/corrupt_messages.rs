@@ -13,9 +13,9 @@ use rumormill::solo::Solo;
 use rumormill::time::Span;
 use rumormill::workload::Workload;
 use serde_json::{Value, json};
+use support::few_or_many;
 
 use super::{NODES, scenario};
-use crate::support::few_or_many;
 
 fn pick<T: Copy>(stream: &mut Stream, items: &[T]) -> T {
     items[stream.below(items.len() as u64) as usize]

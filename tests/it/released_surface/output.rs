@@ -7,8 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Deserializer, Map, Value};
-
-use crate::program::Workspace;
+use support::Workspace;
 
 /// Keys whose values scripts compare with: words, and the numbers of formats.
 /// The value is listed in place of its type.

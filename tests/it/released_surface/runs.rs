@@ -6,10 +6,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use support::{Workspace, root};
 
 use super::scenarios::Scenarios;
-use crate::program::Workspace;
-use crate::support::root;
 
 /// The beginning of a test without operations.
 const TEST: &str = "test --time-limit 0 --settle 0 --workload";

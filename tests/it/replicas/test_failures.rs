@@ -8,9 +8,9 @@ use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{assert_fixed, assert_seeds_pass, of};
 use rumormill::strategy::{Storm, storms};
 use rumormill::workload::Verdict;
+use support::fixed_command;
 
 use super::*;
-use crate::program::fixed_command;
 
 /// Returns the message with which `proptest!` would fail.
 fn failure_of_property<const BUG: u8>(property: impl Fn(Storm) -> TestCaseResult) -> String {
@@ -158,7 +158,7 @@ fn the_printed_command_fails_until_the_fix() {
     };
     assert_eq!(exit_code(path.trim_matches('\'').as_ref()), Some(1), "{message}");
     let view = between(&message, "see it  cargo run -- ", "\n");
-    assert_eq!(crate::program::Workspace::new().shell(&format!("$RUMORMILL {view}")).code, 0, "{view}");
+    assert_eq!(support::Workspace::new().shell(&format!("$RUMORMILL {view}")).code, 0, "{view}");
     let folder = tempfile::tempdir().unwrap();
     let (fixed, scenario) = (folder.path().join("fixed.json"), printed_scenario(&message));
     std::fs::write(&fixed, scenario.replace(r#""anti_entropy": null"#, r#""anti_entropy": "200ms""#))

@@ -5,8 +5,7 @@
 use std::os::unix::fs::symlink;
 
 use serde_json::json;
-
-use crate::program::Workspace;
+use support::Workspace;
 
 fn scenario(nodes: u32, edges: &str) -> String {
     json!({ "name": "s", "nodes": nodes, "protocol": { "flood": {} }, "workload": { "broadcast": {} }, "edges": edges }).to_string()

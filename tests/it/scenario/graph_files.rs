@@ -2,8 +2,7 @@
 
 use rumormill::scenario::links::parse_csv;
 use serde_json::{Value, json};
-
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 const SCENARIO: &str = r#"{ "name": "s", "protocol": { "flood": {} }, "edges": "graph", "workload": { "broadcast": { "time_limit": "2s" } } }"#;
 

@@ -2,7 +2,7 @@
 //!
 //! The cases edit one small valid file, so the positions refer to that file.
 
-use crate::program::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace};
 
 /// The valid file that the cases edit.
 const GOOD: &str = r#"{

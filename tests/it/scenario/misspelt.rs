@@ -9,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use rumormill::protocol::{all, schema};
-
-use crate::program::Workspace;
+use support::Workspace;
 
 /// A scenario with every key of the format.
 pub(super) const EVERYTHING: &str = include_str!("everything.json");

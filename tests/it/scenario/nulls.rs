@@ -2,10 +2,10 @@
 
 use rumormill::protocol::{all, schema};
 use serde_json::{Value, json};
+use support::Workspace;
 
 use super::misspelt::key_uses;
 use super::{QUICKSTART, read_file};
-use crate::program::Workspace;
 
 /// Returns a scenario with all defaults, or the error.
 fn in_full(text: &str, sets: &[&str]) -> Result<Value, String> {

@@ -1,8 +1,7 @@
 //! Measured round trips between regions, and what reports say about estimated ones.
 
 use serde_json::{Value, json};
-
-use crate::program::Workspace;
+use support::Workspace;
 
 const MATRIX: &str = ",eu,us,asia\neu,0,75.5,200\nus,75.5,0,150\nasia,200,150,0\n";
 

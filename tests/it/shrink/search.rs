@@ -15,12 +15,12 @@ use rumormill::sim::Observer;
 use rumormill::time::Span;
 use rumormill::workload::Verdict;
 use rumormill_core::internal::{ExplicitRecorder, Search, Shrunk};
+use support::Workspace;
 
 use super::storm;
 use crate::liars::Liar;
 use crate::liars::lin_kv::FaultyKv;
 use crate::liars::membership::FaultyDetector;
-use crate::program::Workspace;
 
 /// A protocol that keeps the scenarios of its runs without a digest, which are those of candidates and
 /// controls.

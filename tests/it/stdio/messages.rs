@@ -178,7 +178,7 @@ fn all() -> [Typed; 19] {
         all.iter().map(|it| it.name).eq(protocol::all()
             .iter()
             .map(|named| named.name)
-            .filter(|name| !crate::program::PLACEHOLDERS.contains(name))),
+            .filter(|name| !crate::built_ins::PLACEHOLDERS.contains(name))),
         "one is missing"
     );
     all

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use expect_test::expect;
 use rumormill::stdio::LONGEST_LINE;
+use support::{TIMEOUT, Workspace, fixed_command, program};
 
 use super::{INIT, READ, Sent, from_c1, text};
-use crate::program::{TIMEOUT, Workspace, fixed_command, program};
 
 /// Runs `serve` until its input ends.
 fn serve(args: &[&str], input: impl Into<Vec<u8>>) -> Output {

@@ -1,9 +1,9 @@
 //! The short report of a sweep: one table, the choice, and commands that work as printed.
 
 use expect_test::expect;
+use support::{Workspace, program};
 
 use super::{run, workspace};
-use crate::program::{Workspace, program};
 
 /// Returns the command in the row with this label, without the program.
 fn command_in(stdout: &str, label: &str) -> String {

@@ -9,9 +9,9 @@ use assert_cmd::cargo::cargo_bin;
 use rustix::process::Signal;
 
 use rumormill::sweep::checksum::with_checksum;
+use support::{Workspace, fixed_command, send_signal};
 
 use super::{run, sweep, workspace};
-use crate::program::{Workspace, fixed_command, send_signal};
 
 /// Long enough to be interrupted.
 const LONG: &str =

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill::sweep::merge::{Merged, merge, read_parts};
 use rumormill::sweep::run_line::RunLine;
+use support::{Workspace, skip_without};
 
 use super::{run, sweep, workspace};
-use crate::program::{Workspace, skip_without};
 
 /// Creates a workspace with a sweep of the small scenario, complete and in four shards.
 fn sharded(options: &str) -> Workspace {
@@ -143,7 +143,7 @@ fn a_resubmitted_slurm_task_keeps_its_shard() {
         return;
     }
     let workspace = workspace();
-    let contrib = crate::support::root().join("contrib");
+    let contrib = support::root().join("contrib");
     let task = format!(
         "PATH=$(dirname \"$RUMORMILL\"):$PATH SHARDS=4 SCENARIO=small.json SEEDS=10..35 VARY=network.loss=0,0.5 SWEEP=. \
          SLURM_ARRAY_TASK_ID=3 SLURM_ARRAY_TASK_COUNT=1 bash '{}/sweep.sbatch'",

@@ -1,7 +1,8 @@
 //! Unusable folders and full disks are reported with advice, and completed runs are kept.
 
+use support::{DEV_FULL, skip_without};
+
 use super::{run, sweep, workspace};
-use crate::program::{DEV_FULL, skip_without};
 
 #[test]
 fn an_unwritable_folder_is_reported() {

@@ -1,7 +1,8 @@
 //! Client processes that do not recover from their first error, and those that only take their time.
 
+use support::assert_says;
+
 use super::{OWN_LOAD, is_clean_pass, run_with_kill, system};
-use crate::program::assert_says;
 
 #[test]
 fn a_stuck_client_is_named_and_fails_the_run_if_it_must_recover() {

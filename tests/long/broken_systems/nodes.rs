@@ -1,8 +1,8 @@
 //! The exact verdicts and sentences of the rule of recovery.
 
+use support::{assert_says, few_or_many};
+
 use super::{HTTP_LOAD, LOAD_WITHOUT_FINAL_WRITE, LOADS, OWN_LOAD, is_clean_pass, run_with_kill, system};
-use crate::program::assert_says;
-use crate::support::few_or_many;
 
 #[test]
 fn four_silent_servers_of_five_fail_the_run_although_the_first_one_serves() {

@@ -7,11 +7,10 @@
 //! A seeded sample runs by default. RUMORMILL_THOROUGH=1 takes every bug, with larger budgets.
 
 use rumormill::rng::Key;
+use support::{Workspace, few_or_many};
 
 use super::{BEHAVIOURS, FAULTS, LOADS, Nature, system};
 use crate::hunt_plan::planted;
-use crate::program::Workspace;
-use crate::support::few_or_many;
 
 /// The planted bugs of systems, each with its program. Those that a hunt finds soonest come first.
 const PLANTED_BUGS: &[(&str, &str)] = &[

@@ -4,8 +4,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use rustix::process::Signal;
-
-use crate::program::{CommandOutput, TRACING, Workspace, fixed_command, program, send_signal, skip_without};
+use support::{CommandOutput, TRACING, Workspace, fixed_command, program, send_signal, skip_without};
 
 /// Starts a hunt behind `launcher`, and sends it a signal once `$LOOP` runs.
 /// That loop ends only if the file `shared/end` exists.

@@ -1,10 +1,9 @@
 //! The law that a correct system which is ten times slower never fails by a default of ours.
 
 use rumormill::rng::Key;
+use support::{Workspace, assert_says, few_or_many};
 
 use super::{FAULTS, LOADS, OWN_LOAD, run_with_kill, system};
-use crate::program::{Workspace, assert_says};
-use crate::support::few_or_many;
 
 const SLOW_BEHAVIOURS: &[&str] =
     &["slow-to-boot", "slow-to-start", "slow-to-answer", "slow-to-check", "lagging"];

@@ -1,9 +1,9 @@
 //! `--fail-fast` and `--for` report what the command with the shorter range of seeds reports.
 
 use serde_json::{Value, json};
+use support::Workspace;
 
 use super::{LOSSY, SOME_FAIL, run};
-use crate::program::Workspace;
 
 /// Checks that a command has stopped early, and that its `repeat` gives the same result. Returns its JSON.
 fn check_repeat(workspace: &Workspace, arguments: &str, option: &str) -> Value {

@@ -1,8 +1,8 @@
 //! The workflow, the pytest and the Go test of the guide are red with a bug, and green with its fix.
 
+use support::{CommandOutput, TRACING, Workspace, root, skip_without};
+
 use super::run;
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::root;
 
 /// Returns the guide's code block in this language.
 fn listing(language: &str) -> String {

@@ -3,10 +3,9 @@
 //! `tests/fixtures/regress/measure.py` has more cases, whose failures it finds and shrinks first.
 
 use serde_json::{Value, json};
+use support::{CommandOutput, TRACING, Workspace, root, skip_without};
 
 use super::run;
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::support::root;
 
 /// Returns a workspace whose `saved.json` has these keys, and one node unless they say otherwise.
 fn with_saved(keys: &Value) -> Workspace {

@@ -1,9 +1,9 @@
 //! `regress` passes only if every saved failure has been run, and passes.
 
 use serde_json::{Value, json};
+use support::{TRACING, Workspace, skip_without};
 
 use super::{LOSSY, run};
-use crate::program::{TRACING, Workspace, skip_without};
 
 /// Returns a workspace in which `kept/small.json` is a shrunk failure, and `kept/old/fixed.json` the same
 /// with a repair.
@@ -89,12 +89,11 @@ fn what_proves_nothing_does_not_pass() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn a_built_in_protocol_does_not_pass_in_place_of_a_program() {
-    if crate::program::skip_without(&["python3", crate::program::TRACING]) {
+    if support::skip_without(&["python3", support::TRACING]) {
         return;
     }
     let workspace = with_saved_failures();
-    std::fs::copy(crate::support::root().join("examples/forwards_once.py"), workspace.path("node.py"))
-        .unwrap();
+    std::fs::copy(support::root().join("examples/forwards_once.py"), workspace.path("node.py")).unwrap();
     let mut written: Value = serde_json::from_str(&workspace.read("kept/old/fixed.json")).unwrap();
     written["expect"] = json!({});
     workspace.write("written.json", written.to_string());

@@ -4,10 +4,9 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;
 
 use serde_json::Value;
+use support::{JUNIT_PARSER, TRACING, Workspace, root, skip_without};
 
 use super::{LOSSY, SOME_FAIL, run};
-use crate::program::{JUNIT_PARSER, TRACING, Workspace, skip_without};
-use crate::support::root;
 
 /// Returns the cases of `report.xml`.
 fn parse_junit(workspace: &Workspace) -> Vec<Value> {

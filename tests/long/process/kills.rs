@@ -1,8 +1,7 @@
 //! Programs that are killed and suspended like in Maelstrom, in real and in virtual time.
 
 use serde_json::Value;
-
-use crate::program::{CommandOutput, Workspace, skip_without};
+use support::{CommandOutput, Workspace, skip_without};
 
 /// Sends each value to all peers, and answers whether it has a topology.
 const NODE: &str = r#"
@@ -43,7 +42,7 @@ fn run_with_trace(fault: &str, more: &[&str]) -> Option<Vec<Value>> {
     let program = ["--bin", "python3", "--", "node.py"];
     let output: CommandOutput =
         workspace.run_verbose(test.into_iter().chain(rest).chain(more.iter().copied()).chain(program));
-    if more.contains(&"--virtual") && skip_without(&[crate::program::TRACING]) {
+    if more.contains(&"--virtual") && skip_without(&[support::TRACING]) {
         return None;
     }
     assert!(!output.contains("ended"), "{output:?}");

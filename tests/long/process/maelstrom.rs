@@ -1,9 +1,9 @@
 //! External programs get the same messages as from Maelstrom, and mistakes that Maelstrom ignores are
 //! warnings.
 
+use support::{CommandOutput, Workspace, root, skip_without};
+
 use super::{RUMORMILL, run_faulty};
-use crate::program::{CommandOutput, Workspace, skip_without};
-use crate::support::root;
 
 /// A node that copies all messages to stderr, and only answers `init`.
 const LOGS_MESSAGES: &str = r#"
@@ -206,11 +206,7 @@ fn run_unusual_node(way: &str, workload: &str) -> Vec<CommandOutput> {
             test.into_iter().chain(rest).chain(more.iter().copied()).chain(["--", "node.py", way]),
         )
     };
-    if skip_without(&[crate::program::TRACING]) {
-        vec![run(&[])]
-    } else {
-        vec![run(&[]), run(&["--virtual"])]
-    }
+    if skip_without(&[support::TRACING]) { vec![run(&[])] } else { vec![run(&[]), run(&["--virtual"])] }
 }
 
 #[test]

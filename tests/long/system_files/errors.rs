@@ -1,7 +1,8 @@
 //! Files that are wrong, and files as other systems save them.
 
+use support::Workspace;
+
 use super::{assert_says, run};
-use crate::program::Workspace;
 
 const VALID: &str = "[roles.db]\nrun = 'a'\n[roles.app]\nrun = '''b\nc'''\ncount = 2\n";
 

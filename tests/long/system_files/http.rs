@@ -4,9 +4,9 @@
 use std::sync::LazyLock;
 
 use serde_json::Value;
+use support::{CommandOutput, TRACING, Workspace, skip_without};
 
 use super::{SHORT, assert_says, read_saved, run, run_faults};
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 const ONCE: &str = "[checks]\nkept = { once_in = 'GET /' }";
 

@@ -1,7 +1,8 @@
 //! Logins, flows and `latest_in`. tests/fixtures/notes_server.py explains the modes.
 
+use support::{CommandOutput, TRACING, Workspace, skip_without};
+
 use super::{assert_says, read_saved, run};
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 const PASSWORD: &str = r#"--env 'PASSWORD=open "sesame" & co'"#;
 
@@ -267,7 +268,7 @@ fn the_file_with_every_key_for_logins_passes() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
-    let file = crate::support::root().join("tests/fixtures/every_key/login.toml");
+    let file = support::root().join("tests/fixtures/every_key/login.toml");
     let output = Workspace::new().run(["test", "--system", file.to_str().unwrap()]);
     assert_says(&output, 0, &["notes · settings"]);
 }

@@ -1,9 +1,10 @@
 //! The pages and the forms of listings, and the checks that send requests. tests/fixtures/notes_server.py
 //! explains the paths.
 
+use support::Workspace;
+
 use super::assert_says;
 use super::http_flows::{notes, test};
-use crate::program::Workspace;
 
 /// Returns a service that gets 12 notes, and has a check with these keys in line 11.
 fn with_check(keys: &str) -> Option<Workspace> {

@@ -1,9 +1,9 @@
 //! Which commands use the system file, and what a scenario can ask of it.
 
 use serde_json::json;
+use support::Workspace;
 
 use super::{CLIENTS, IDLE, SET, assert_says, read_saved, run, system};
-use crate::program::Workspace;
 
 #[test]
 fn commands_that_name_their_nodes_ignore_the_file() {

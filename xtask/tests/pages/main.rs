@@ -7,12 +7,8 @@ mod gossipsub;
 mod measured;
 
 use clap::ValueEnum as _;
+use support::few_or_many;
 use xtask::pages::Page;
-
-/// Returns the number of seeds or cases for a test: `many` if RUMORMILL_THOROUGH=1 is set, otherwise `few`.
-fn few_or_many(few: u64, many: u64) -> u64 {
-    if std::env::var("RUMORMILL_THOROUGH").is_ok_and(|thorough| thorough == "1") { many } else { few }
-}
 
 #[test]
 fn every_generator_runs_at_a_tiny_size() {

@@ -4,42 +4,41 @@
 //! It never runs rumormill, whose bugs would otherwise skip the tests that should find them.
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-#[path = "needs/tracing.rs"]
 mod tracing;
 
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Write as _};
 use std::sync::{Mutex, PoisonError};
 
-use crate::program::{Workspace, fixed_command};
+use crate::{Workspace, fixed_command};
 
 /// All that traced programs may need: [`BASIC_TRACING`], simulated sockets, and fixed memory addresses.
-pub(crate) const TRACING: &str = "all rights to trace processes";
+pub const TRACING: &str = "all rights to trace processes";
 
 /// What a container permits by default. That is enough for a program on stdin and stdout, if the test accepts
 /// the warning about random addresses.
-pub(crate) const BASIC_TRACING: &str = "the right to trace processes";
+pub const BASIC_TRACING: &str = "the right to trace processes";
 
 /// A private mount namespace in which /proc can be hidden or replaced.
-pub(crate) const WITHOUT_PROC: &str = "a mount namespace";
+pub const WITHOUT_PROC: &str = "a mount namespace";
 
 /// A private network namespace.
-pub(crate) const WITHOUT_NETWORK: &str = "a network namespace";
+pub const WITHOUT_NETWORK: &str = "a network namespace";
 
 /// Private namespaces of all kinds.
-pub(crate) const NAMESPACES: &str = "nested namespaces with IPv6";
+pub const NAMESPACES: &str = "nested namespaces with IPv6";
 
 /// The right to become another user, and to trace that user's processes.
-pub(crate) const OTHER_USERS: &str = "root with the capability SYS_PTRACE";
+pub const OTHER_USERS: &str = "root with the capability SYS_PTRACE";
 
 /// pytest, whose Python can import junitparser.
-pub(crate) const JUNIT_PARSER: &str = "pytest with junitparser";
+pub const JUNIT_PARSER: &str = "pytest with junitparser";
 
 /// The device on which every write fails for lack of space.
-pub(crate) const DEV_FULL: &str = "/dev/full";
+pub const DEV_FULL: &str = "/dev/full";
 
 /// A file system that takes any bytes as a name. That of macOS does not.
-pub(crate) const NON_UTF8_NAMES: &str = "file names that are not UTF-8";
+pub const NON_UTF8_NAMES: &str = "file names that are not UTF-8";
 
 /// Why a need is not met, and what to do about it.
 #[derive(Clone)]
@@ -53,7 +52,7 @@ struct Lack {
 ///
 /// # Panics
 /// If it lacks one that the gate requires, and `RUMORMILL_NO_SKIP` is set.
-pub(crate) fn skip_without(needs: &[&str]) -> bool {
+pub fn skip_without(needs: &[&str]) -> bool {
     let missing = needs.iter().find_map(|need| Some((need, probe_once(need).err()?)));
     let Some((need, Lack { reason, remedy })) = missing else { return false };
 

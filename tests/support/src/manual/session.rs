@@ -6,26 +6,25 @@
 use expect_test::expect_file;
 
 use super::blocks::{Comparison, Kind, parse_blocks, read};
-use crate::program::{CommandOutput, Workspace, fixed_command, program, search_path};
-use crate::support::root;
+use crate::{CommandOutput, Workspace, fixed_command, program, root, search_path};
 
 /// A reader's shell.
 /// It begins in a folder with the examples, and keeps its working directory between commands.
-pub(crate) struct Session {
+pub struct Session {
     workspace: Workspace,
     /// Shell code that runs before each command.
     preamble: String,
 }
 
 impl Session {
-    pub(crate) fn new(preamble: &str) -> Session {
+    pub fn new(preamble: &str) -> Session {
         let workspace = Workspace::new();
         assert_eq!(workspace.run(["new", "--examples", "demo"]).code, 0);
         workspace.write("directory", workspace.path("demo").to_str().unwrap());
         Session { workspace, preamble: preamble.to_owned() }
     }
 
-    pub(crate) fn run_page(&self, path: &str) {
+    pub fn run_page(&self, path: &str) {
         let page = read(path);
         let lines: Vec<&str> = page.split_inclusive('\n').collect();
         let mut updated = String::new();
@@ -45,18 +44,18 @@ impl Session {
         expect_file![root().join(path)].assert_eq(&(updated + &lines[copied..].concat()));
     }
 
-    pub(crate) fn write(&self, name: &str, text: &str) {
+    pub fn write(&self, name: &str, text: &str) {
         self.workspace.write(&self.resolve(name), text);
     }
 
     /// Runs commands with few seeds. Each must succeed, or for rumormill, come to a verdict.
-    pub(crate) fn run_script(&self, script: &str) {
+    pub fn run_script(&self, script: &str) {
         let output = self.run(&format!("set -e; export MANUAL_IS_BRIEF=1\n{script}"));
         assert!(output.code == 0, "cannot run {script}{}{}", output.stdout, output.stderr);
     }
 
     /// Runs the commands of a console block, and returns the block as it should be.
-    pub(crate) fn run_console(&self, block: &str, comparison: Comparison) -> String {
+    pub fn run_console(&self, block: &str, comparison: Comparison) -> String {
         let is_exact = comparison == Comparison::Exact || std::env::var_os("UPDATE_EXPECT").is_some();
         let mut updated = String::new();
         for (command, shown) in split_console(block) {

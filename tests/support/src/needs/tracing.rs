@@ -9,7 +9,7 @@ use nix::sys::wait::waitpid;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
 use super::Lack;
-use crate::program::fixed_command;
+use crate::fixed_command;
 
 /// Stops a child, and reads its registers.
 pub(super) fn trace_child() -> Result<(), Lack> {

@@ -4,11 +4,11 @@
 
 use std::ops::Range;
 
-use crate::support::root;
+use crate::root;
 
 /// How a code block is tested.
 #[derive(Debug, PartialEq)]
-pub(crate) enum Kind {
+pub enum Kind {
     /// Commands that run as written, each followed by its output.
     Console(Comparison),
     /// Commands that run with fewer seeds and less time.
@@ -29,26 +29,26 @@ pub(crate) enum Kind {
 
 /// How much of the output of a command must be as the page shows it.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Comparison {
+pub enum Comparison {
     Exact,
     /// The run of a traced program depends on the version of its interpreter, but its verdict must not.
     Verdict,
 }
 
-pub(crate) struct Block {
-    pub(crate) kind: Kind,
-    pub(crate) language: String,
-    pub(crate) text: String,
+pub struct Block {
+    pub kind: Kind,
+    pub language: String,
+    pub text: String,
     /// The indices of the lines of `text` in the page.
-    pub(crate) lines: Range<usize>,
+    pub lines: Range<usize>,
 }
 
-pub(crate) fn read(path: &str) -> String {
+pub fn read(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
 /// Returns the paths of all pages in a folder of the repository, and in its subfolders.
-pub(crate) fn list_pages(folder: &str) -> Vec<String> {
+pub fn list_pages(folder: &str) -> Vec<String> {
     let mut pages = Vec::new();
     for entry in root().join(folder).read_dir().unwrap() {
         let path = format!("{folder}/{}", entry.unwrap().file_name().display());
@@ -63,7 +63,7 @@ pub(crate) fn list_pages(folder: &str) -> Vec<String> {
 }
 
 /// Returns the code blocks of a page. An indented block counts as a shell script.
-pub(crate) fn parse_blocks(page: &str) -> Vec<Block> {
+pub fn parse_blocks(page: &str) -> Vec<Block> {
     let lines: Vec<&str> = page.lines().collect();
     let mut blocks = Vec::new();
     let mut index = 0;

@@ -1,0 +1,31 @@
+//! What the integration tests share: a folder to run the program in, probes of the machine, and the commands
+//! of the manual.
+//!
+//! It does not depend on the package `rumormill`, and finds the program when a test runs.
+#![allow(
+    clippy::unwrap_used,
+    clippy::disallowed_methods,
+    reason = "a test may stop at what it did not expect, and look at its environment"
+)]
+
+mod command_output;
+mod environment;
+mod in_process;
+pub mod manual;
+mod needs;
+mod paths;
+mod size;
+mod workspace;
+
+pub use command_output::{CommandOutput, assert_says};
+#[cfg(unix)]
+pub use environment::send_signal;
+pub use environment::{TIMEOUT, fixed_command, search_path, with_input};
+pub use in_process::{find_usage_error, run_for, run_text};
+pub use needs::{
+    BASIC_TRACING, DEV_FULL, JUNIT_PARSER, NAMESPACES, NON_UTF8_NAMES, OTHER_USERS, TRACING, WITHOUT_NETWORK,
+    WITHOUT_PROC, skip_without,
+};
+pub use paths::{built_program, example, program, root};
+pub use size::{few_or_many, is_thorough};
+pub use workspace::Workspace;
