@@ -2,30 +2,23 @@
 //!
 //! It parses no command line and prints nothing. Commands give it settings, and render what it returns.
 //! [`settings`] become a [`plan`], which gives each seed its scenario. The [`runner`] runs those, the
-//! [`tally`] gives their verdict, and [`findings`] groups, saves and shrinks those that fail.
+//! [`tally`](crate::results::tally) gives their verdict, and [`findings`] groups, saves and shrinks those
+//! that fail.
 
 mod calibration;
 pub(crate) mod difference;
 pub(crate) mod findings;
 pub(crate) mod hunt;
-pub(crate) mod hunt_result;
 pub(crate) mod known;
 pub(crate) mod needs;
 pub(crate) mod neighbours;
-pub(crate) mod pace;
 pub(crate) mod plan;
-pub(crate) mod progress;
-pub(crate) mod reach;
 pub(crate) mod regression;
 pub(crate) mod runner;
 pub(crate) mod saved_requests;
 pub(crate) mod seeds;
 pub(crate) mod settings;
-pub(crate) mod step_coverage;
 pub(crate) mod stored_hunt;
 mod strategies;
 mod strategy;
-pub(crate) mod subject;
-pub(crate) mod tally;
 pub(crate) mod tracing;
-pub(crate) mod variables;

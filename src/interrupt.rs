@@ -17,9 +17,9 @@ use signal_hook::flag;
 use rumormill_core::internal::with_shown_labels;
 
 use crate::base::thread_pool::STACK_BYTES;
-use crate::campaign::progress::now;
 use crate::cancellation;
 use crate::failure::{Exit, Failure};
+use crate::results::progress::now;
 
 /// A cancellation flag, set by a signal.
 #[derive(Clone, Debug)]

@@ -137,6 +137,10 @@ mod registry;
 #[doc(hidden)]
 pub mod report;
 #[cfg(feature = "cli")]
+mod results;
+#[cfg(feature = "cli")]
+mod subject;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod sweep;
 #[cfg(feature = "cli")]

@@ -10,7 +10,6 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use crate::base::figure::{Figure, Unit};
 use crate::base::sort::ColdSort as _;
-use crate::campaign::subject::{RunningProgram, Subject};
 use crate::deployment::REQUESTS;
 use crate::descriptions::join_lines;
 use crate::node::Node;
@@ -19,6 +18,7 @@ use crate::node::stdio::Stdio;
 use crate::process::{ErasedWorkload, ProgramPool, erase_workload};
 use crate::run::{METRICS, Protocol};
 use crate::scenario::document::{Document, ScenarioError};
+use crate::subject::{RunningProgram, Subject};
 use crate::workload::{FaultClass, Workload};
 
 pub(crate) mod command;

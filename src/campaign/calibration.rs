@@ -8,15 +8,15 @@ use std::ops::Range;
 use rumormill_core::internal::{FaultScope, with_lookahead};
 
 use super::hunt::{Hunt, MeasuredRun};
-use super::pace::Pace;
 use super::plan::{Measurements, Plan};
-use super::progress::StatusLine;
 use super::settings::Settings;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::thread_pool::core_count;
 use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
 use crate::failure::Failure;
+use crate::results::pace::Pace;
+use crate::results::progress::StatusLine;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
 use crate::workload::Verdict;

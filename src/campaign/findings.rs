@@ -10,13 +10,8 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{AnchoredFault, FaultEffect, fault_effects};
 
-use super::hunt_result::Finding;
 use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
-use super::progress::ProgressOutput;
-use super::reach::{FaultGroup, list_effective_groups};
-use super::subject::Subject;
-use super::tally::Cause;
 use crate::base::hash::IndexMap;
 use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
@@ -25,8 +20,13 @@ use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::run_command;
+use crate::results::hunt_result::Finding;
+use crate::results::progress::ProgressOutput;
+use crate::results::reach::{FaultGroup, list_effective_groups};
+use crate::results::tally::Cause;
 use crate::run::Summary;
 use crate::scenario::Scenario;
+use crate::subject::Subject;
 
 pub(crate) mod budget;
 mod comparison;

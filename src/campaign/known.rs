@@ -11,19 +11,19 @@ use super::findings::save::with_identity;
 use super::findings::shrink::ScenarioRun;
 use super::needs::{Control, CrashSubstitute};
 use super::plan::kinds;
-use super::reach::list_effective_groups;
 use super::settings::Settings;
-use super::subject::Subject;
-use super::tally::{Cause, KnownRun, KnownTally, RunOutcome};
 use crate::base::text::printable;
 use crate::deployment::{KnownFailure, REQUESTS};
 use crate::report::failures::{
     has_judged, is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
 };
 use crate::report::short::known::NOTHING_TO_JUDGE;
+use crate::results::reach::list_effective_groups;
+use crate::results::tally::{Cause, KnownRun, KnownTally, RunOutcome};
 use crate::run::{Summary, explicit};
 use crate::scenario::Scenario;
 use crate::sim::fault::Fault;
+use crate::subject::Subject;
 use crate::workload::{Problem, Verdict};
 
 mod entries;

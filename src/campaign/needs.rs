@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::reach::FaultGroup;
+use crate::results::reach::FaultGroup;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind, Outage};
 
 /// What takes the place of a crash in a run without crashes.

@@ -12,14 +12,14 @@ use std::time::{Duration, Instant};
 
 use rumormill_core::internal::{AnchoredFault, WarningKind, WarningTopic};
 
-use super::progress::{ProgressBar, ProgressOutput, now};
-use super::tally::{RunOutcome, Tally};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
 use crate::base::sort::ColdSort as _;
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::{Span, Time};
 use crate::report::warnings::list_relevant;
+use crate::results::progress::{ProgressBar, ProgressOutput, now};
+use crate::results::tally::{RunOutcome, Tally};
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::sim::InjectionPoint;

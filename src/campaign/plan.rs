@@ -10,15 +10,15 @@ use rumormill_core::internal::script::{Clients, Script, scale};
 use rumormill_core::internal::{FaultScope, SharedDriver, to_driver, with_random_rare_paths};
 
 use super::hunt::Hunt;
-use super::hunt_result::{Calibrated, HuntResult, NotTried};
 use super::settings::{NodeKind, Settings};
-use super::step_coverage::{StepCoverage, StepFault};
 use super::strategies::{self, nemesis, steps, stress, swarm};
 use super::strategy::{Refusal, Strategy};
 use crate::base::hash::stable_hash;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::failure::Failure;
+use crate::results::hunt_result::{Calibrated, HuntResult, NotTried};
+use crate::results::step_coverage::{StepCoverage, StepFault};
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, NemesisKind};

@@ -10,19 +10,19 @@ use rumormill_core::internal::{AnchoredFault, SystemChoices, Timeline, add_neigh
 
 use super::findings::save::{save_failing_scenario, with_identity};
 use super::neighbours::{AnsweredRun, Finding, Search, Trial};
-use super::progress::ProgressOutput;
 use super::saved_requests::find_unserved_type;
-use super::subject::{Subject, require_start};
-use super::tally::{RunOutcome, Tally};
 use super::tracing;
 use crate::base::thread_pool::lock;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::packets::new_timeline;
+use crate::results::progress::ProgressOutput;
+use crate::results::tally::{RunOutcome, Tally};
 use crate::run::{Protocol, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::sim::Observer;
+use crate::subject::{Subject, require_start};
 use crate::workload::Verdict;
 
 /// A neighbour may have this many times as many events as its file allows, because it may take longer.

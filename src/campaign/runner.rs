@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use rumormill_core::internal::with_abandonment;
 
-use super::progress::{ProgressBar, ProgressOutput, now};
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
+use crate::results::progress::{ProgressBar, ProgressOutput, now};
 
 /// The conditions under which a batch ends before its last run.
 #[derive(Clone, Copy, Debug, Default)]

@@ -5,7 +5,6 @@
 
 use serde_json::{Map, Value};
 
-use super::subject::Subject;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
@@ -15,6 +14,7 @@ use crate::run::shrink::without_faults;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, Raw};
 use crate::sim::{Observer, TraceEvent};
+use crate::subject::Subject;
 
 /// Number of requests that the load prints as a sample, if a file does not say how many it was saved with.
 const SAMPLE_SIZE: u64 = 200;

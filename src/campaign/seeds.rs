@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use super::findings::shrink::ScenarioRun;
 use super::known::{SortedRun, Sorter};
-use super::progress::now;
 use super::runner::{Batch, BatchEnd, Deadlines};
-use super::subject::require_start;
-use super::tally::{RunOutcome, SeedResults};
 use crate::failure::Failure;
 use crate::report::{Overridden, Report};
+use crate::results::progress::now;
+use crate::results::tally::{RunOutcome, SeedResults};
 use crate::scenario::Scenario;
+use crate::subject::require_start;
 use crate::sweep::columns::Column;
 use crate::sweep::{FAULT_EVENTS, SeedOutcome};
 use crate::workload::Verdict;

@@ -4,12 +4,12 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use super::findings::save::FOLDER;
-use super::hunt_result::{Finding, HuntResult};
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::failure::Failure;
 use crate::report::commands::without_secrets;
+use crate::results::hunt_result::{Finding, HuntResult};
 
 /// The file of the result in a folder.
 const RESULT: &str = "hunt.json";

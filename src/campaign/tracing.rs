@@ -142,7 +142,7 @@ pub(crate) fn run_with_requests(
         };
         return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
     };
-    super::subject::require_start(&summary)?;
+    crate::subject::require_start(&summary)?;
     let mut run = TracedRun { summary, trace_result, recording, timeline };
     let will_repeat =
         may_be_repeated && run.timeline.as_ref().is_some_and(|timeline| !timeline.is_complete());

@@ -10,11 +10,11 @@ use super::output_paths::{ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{CliResult, Exit, Failure, program};
 use crate::base::text::format_count;
-use crate::campaign::progress::now;
-use crate::campaign::tally::KnownTally;
 use crate::report::Report;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
+use crate::results::progress::now;
+use crate::results::tally::KnownTally;
 use crate::workload::Verdict;
 
 pub(super) mod github;

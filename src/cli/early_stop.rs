@@ -8,8 +8,8 @@ use super::experiment::command_for_seeds;
 use super::load;
 use super::progress::progress_output;
 use crate::campaign::runner::{Batch, BatchEnd, EarlyStop, StopReason, is_endless};
-use crate::campaign::subject::Subject;
 use crate::report::terminal::Row;
+use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
 
 const STOP: &str = "Stop early";

@@ -9,7 +9,7 @@ use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
-use crate::campaign::subject::Subject;
+use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
 
 const EXPORT_ALL: &str = "--export-all";

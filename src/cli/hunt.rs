@@ -24,13 +24,10 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save::EarlyFolder;
 use crate::campaign::hunt::{EndedHunt, Hunt, with_grace};
-use crate::campaign::hunt_result::{HuntResult, Obstacle};
 use crate::campaign::plan::deal::SEEDS_PER_SHARD;
 use crate::campaign::plan::kinds;
-use crate::campaign::progress::{StatusLine, now};
 use crate::campaign::runner::{Batch, Deadlines, is_endless, seeds_from};
 use crate::campaign::settings::{NodeKind, Settings};
-use crate::campaign::tally::Cause;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
@@ -39,6 +36,9 @@ use crate::report::short::{
     format_hunt,
 };
 use crate::report::terminal::{Row, Terminal};
+use crate::results::hunt_result::{HuntResult, Obstacle};
+use crate::results::progress::{StatusLine, now};
+use crate::results::tally::Cause;
 use crate::run::QuietPanics;
 use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;

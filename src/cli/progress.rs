@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::{print_note, supports_ansi};
 use crate::base::thread_pool::lock;
-use crate::campaign::progress::{ProgressOutput, format_seconds, now};
+use crate::results::progress::{ProgressOutput, format_seconds, now};
 use crate::test_mode;
 
 /// Time between two lines in a log.

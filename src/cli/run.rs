@@ -13,15 +13,15 @@ use super::page::{Html, RunPage};
 use super::shrink::SMALL_RUN_HINT;
 use super::tested_program::{RunArgs, program_arguments};
 use super::{CliResult, Failure, format_row, print, regress};
-use crate::campaign::progress::now;
 use crate::campaign::tracing::{self, RecordOptions, TracedRun};
-use crate::campaign::variables::describe_difference;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
+use crate::results::progress::now;
 use crate::run::{QuietPanics, Summary};
+use crate::subject::variables::describe_difference;
 use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 

@@ -16,13 +16,13 @@ use crate::base::text::{format_count, printable};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::{ScenarioRun, SearchEnd, SearchLimits, ShrinkResult, search};
-use crate::campaign::progress::now;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::verbose::paragraph;
 use crate::report::{Overridden, Report};
+use crate::results::progress::now;
 use crate::run::{Protocol, QuietPanics};
 
 const EXAMPLES: &str = "\

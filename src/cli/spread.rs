@@ -14,13 +14,13 @@ use super::{CliResult, Failure, print, print_note, topology};
 use crate::base::ratio::Chance;
 use crate::base::text::{format_count, plus_minus};
 use crate::base::topology::Topology;
-use crate::campaign::progress::ProgressBar;
 use crate::epidemic::estimate::Estimate;
 use crate::epidemic::monte_carlo::{self, Trials, TrialsError};
 use crate::epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answer};
 use crate::interrupt::Interrupt;
 use crate::picture::rumour::rounds;
 use crate::report;
+use crate::results::progress::ProgressBar;
 
 mod json;
 

@@ -18,14 +18,14 @@ use super::tested_program::{assigned_keys, check_program_given, stored_document}
 use super::{CliResult, Exit, Failure, print_note, shell_words};
 use crate::base::text::file_names::to_path;
 use crate::campaign::findings::save::sanitize_file_name;
-use crate::campaign::progress::now;
 use crate::campaign::runner::{Batch, BatchEnd, StopReason, is_endless, seeds_from};
-use crate::campaign::tally::{RunOutcome, Tally};
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
 use crate::report::short::describe_warning;
 use crate::report::terminal::{Terminal, join_facts};
+use crate::results::progress::now;
+use crate::results::tally::{RunOutcome, Tally};
 use crate::run::{Protocol, QuietPanics};
 use crate::scenario::Scenario;
 use crate::scenario::document::Raw;

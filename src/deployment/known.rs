@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::Pattern;
-use crate::campaign::reach::FaultGroup;
+use crate::results::reach::FaultGroup;
 use crate::scenario::document::ScenarioError;
 
 /// A failure that is counted and shown, but does not fail `test`, `hunt` or `merge`.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::failures::split_failures;
 use super::{FORMAT, Report, difference, load, map, network};
 use crate::base::hash::IndexMap;
-use crate::campaign::tally::Cause;
+use crate::results::tally::Cause;
 use crate::run::{Stats, Summary};
 use crate::sim::ENGINE;
 use crate::workload::{Evidence, Metric, Verdict};

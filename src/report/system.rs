@@ -6,8 +6,8 @@ use rumormill_core::internal::describe_variation;
 use super::terminal::{Row, join_facts};
 use crate::base::hash::IndexMap;
 use crate::base::text::format_count;
-use crate::campaign::tally::KnownTally;
 use crate::deployment::Scalar;
+use crate::results::tally::KnownTally;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 

@@ -10,7 +10,7 @@ use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
 use super::tally::Rate;
 use crate::base::sort::ColdSort as _;
-use crate::campaign::tally::VerdictCount;
+use crate::results::tally::VerdictCount;
 use crate::workload::Verdict;
 
 /// Statistics over all runs.

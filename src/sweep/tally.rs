@@ -5,7 +5,7 @@
 use std::fmt;
 
 use super::columns::Column;
-use crate::campaign::tally::VerdictCount;
+use crate::results::tally::VerdictCount;
 use crate::run::Summary;
 use crate::workload::{Metric, Verdict};
 

@@ -4,11 +4,11 @@ use rumormill_core::internal::{Lookahead, with_abandonment};
 
 use crate::base::time::Span;
 use crate::campaign::hunt::{Hunt, MeasuredRun};
-use crate::campaign::pace::RequestLog;
 use crate::campaign::plan::planner::separate_steps;
 use crate::campaign::runner::Deadlines;
 use crate::campaign::settings::Settings;
 use crate::failure::Failure;
+use crate::results::pace::RequestLog;
 use crate::scenario::Scenario;
 use crate::sim::fault::Fault;
 

@@ -4,13 +4,13 @@ use serde_json::Value;
 
 use crate::base::sort::ColdSort as _;
 use crate::campaign::difference::{Difference, find_first_difference, temp_folder};
-use crate::campaign::progress::{ProgressOutput, StatusLine};
-use crate::campaign::subject::Subject;
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::report::terminal::Row;
+use crate::results::progress::{ProgressOutput, StatusLine};
 use crate::scenario::Scenario;
+use crate::subject::Subject;
 
 /// Whether a failed run can be repeated.
 #[derive(Debug)]

@@ -2,11 +2,11 @@
 
 use rumormill_core::internal::Timeline;
 
-use crate::campaign::subject::Subject;
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::interrupt::Interrupt;
 use crate::run::Summary;
 use crate::scenario::Scenario;
+use crate::subject::Subject;
 
 pub(crate) enum Drawable {
     /// The smallest run that the shrinker has found.

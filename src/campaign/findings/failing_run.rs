@@ -9,13 +9,13 @@ use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
 use super::determinism::{Repeatability, find_difference};
 use super::save::{save_failing_scenario, with_identity};
 use crate::base::thread_pool::run_in_order;
-use crate::campaign::progress::{ProgressOutput, StatusLine};
-use crate::campaign::subject::{Subject, require_start};
 use crate::campaign::tracing::{self, FirstRun, RecordOptions, TracedRun};
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
+use crate::results::progress::{ProgressOutput, StatusLine};
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
+use crate::subject::{Subject, require_start};
 
 const REPEATING: &str = "repeating the run, to check whether it is deterministic";
 

@@ -3,11 +3,11 @@
 use serde_json::Value;
 
 use super::shrink::SearchEnd;
-use crate::campaign::subject::require_start;
-use crate::campaign::tally::Cause;
 use crate::report::failures::has_judged;
+use crate::results::tally::Cause;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
+use crate::subject::require_start;
 use crate::workload::Verdict;
 
 /// Returns words such as "SLOTS=2" for each variable that has another listed value without the failure.

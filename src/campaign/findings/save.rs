@@ -9,13 +9,13 @@ use rumormill_core::internal::{AnchoredFault, SavedProgram, find_anchors, with_a
 
 use super::FailedRun;
 use crate::atomic_file;
-use crate::campaign::subject::Subject;
 use crate::deployment::REQUESTS;
 use crate::failure::Failure;
 use crate::report::commands::to_public_option;
 use crate::run::{Protocol, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
+use crate::subject::Subject;
 
 /// The key of a scenario that has a [`SavedProgram`].
 pub(crate) const PROGRAM_KEY: &str = "tested_program";

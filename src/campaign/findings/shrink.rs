@@ -19,18 +19,18 @@ use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, shell_word};
 use crate::base::thread_pool::{core_count, run_in_order};
-use crate::campaign::progress::{StatusLine, now};
-use crate::campaign::subject::Subject;
 use crate::campaign::tracing::record_events;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, run_command};
+use crate::results::progress::{StatusLine, now};
 use crate::run::shrink::End;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
+use crate::subject::Subject;
 use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
 
@@ -318,9 +318,9 @@ mod tests {
 
     use super::*;
     use crate::base::rng::Reseed;
-    use crate::campaign::progress::ProgressOutput;
     use crate::failure::Exit;
     use crate::protocol::gossip::Gossip;
+    use crate::results::progress::ProgressOutput;
     use crate::run::{DrawnSchedule, RepeatedRuns, of, read};
     use crate::scenario::document::ScenarioError;
     use crate::sim::Observer;

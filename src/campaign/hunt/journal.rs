@@ -10,9 +10,9 @@ use std::time::Instant;
 use super::{Hunt, MeasuredRun, repetition};
 use crate::campaign::findings::save::{SavedFile, save_failure_of_hunt};
 use crate::campaign::findings::{FailedRun, FailedRuns, MAX_DIFFERENT_FAILURES};
-use crate::campaign::hunt_result::{Finding, HuntResult};
 use crate::campaign::stored_hunt;
 use crate::campaign::strategies::stress;
+use crate::results::hunt_result::{Finding, HuntResult};
 use crate::workload::Verdict;
 
 pub(super) struct Journal<'a> {

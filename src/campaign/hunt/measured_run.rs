@@ -15,18 +15,18 @@ use crate::campaign::findings::failing_run::ObservedRun;
 use crate::campaign::findings::save::with_identity;
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::known::Sorter;
-use crate::campaign::pace::RequestLog;
 use crate::campaign::plan::{Plan, PlannedRun};
-use crate::campaign::reach::{Reach, ReachCounter};
 use crate::campaign::settings::NodeKind;
 use crate::campaign::strategies::stress;
-use crate::campaign::subject::{Subject, require_start};
-use crate::campaign::tally::RunOutcome;
 use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
+use crate::results::pace::RequestLog;
+use crate::results::reach::{Reach, ReachCounter};
+use crate::results::tally::RunOutcome;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sim::{MultiObserver, Observer};
+use crate::subject::{Subject, require_start};
 use crate::workload::Verdict;
 
 /// The outcome of a run, and what only a hunt measures.

@@ -2,7 +2,7 @@
 
 use rumormill_core::internal::find_differing_event;
 
-use crate::campaign::hunt_result::Divergence;
+use crate::results::hunt_result::Divergence;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 

@@ -6,7 +6,7 @@ use rumormill_core::internal::script::{StepLog, TaskClass};
 use rumormill_core::internal::{Driver, FaultEffect, fault_effects};
 
 use crate::campaign::plan::PlannedRun;
-use crate::campaign::step_coverage::StepCoverage;
+use crate::results::step_coverage::StepCoverage;
 use crate::run::Summary;
 use crate::workload::Verdict;
 

@@ -7,10 +7,10 @@ use rumormill_core::internal::{Fingerprint, ProblemKind, list_problem_kinds};
 use serde_json::json;
 
 use crate::base::text::printable;
-use crate::campaign::reach::FaultGroup;
-use crate::campaign::tally::Cause;
 use crate::deployment::{Deployment, KnownFailure, Pattern};
 use crate::report::failures::{FIRST_ANSWER_HEADING, find_logged_error, is_of_check};
+use crate::results::reach::FaultGroup;
+use crate::results::tally::Cause;
 use crate::run::Summary;
 use crate::scenario::document::{ScenarioError, nearest};
 use crate::workload::{Problem, problem_title};

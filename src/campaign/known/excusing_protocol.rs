@@ -11,12 +11,12 @@ use crate::base::rng::Reseed;
 use crate::base::value::Value;
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::needs::CrashSubstitute;
-use crate::campaign::subject::Subject;
 use crate::report::failures::find_failure;
 use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::Observer;
+use crate::subject::Subject;
 use crate::workload::Verdict;
 
 struct ExcusingProtocol {

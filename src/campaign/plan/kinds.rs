@@ -4,10 +4,10 @@
 use rumormill_core::internal::{DiskModel, Drawn, KindRow, MIN_LONG_OUTAGE_WINDOW};
 
 use crate::base::rounded::format_span;
-use crate::campaign::hunt_result::NotTried;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::deployment::{Deployment, KindName};
 use crate::failure::Failure;
+use crate::results::hunt_result::NotTried;
 use crate::sim::fault::NemesisKind;
 use crate::sim::network::Profile;
 use crate::workload::FaultClass;

@@ -10,8 +10,8 @@ use crate::campaign::plan::Trial;
 use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::{Planner, TimedScenario};
 use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::step_coverage::StepFault;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::results::step_coverage::StepFault;
 use crate::run::Protocol;
 use crate::sim::fault::{FaultKind, NemesisKind};
 

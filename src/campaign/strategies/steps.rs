@@ -16,8 +16,8 @@ use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::{Planner, TimedScenario};
 use crate::campaign::plan::{Basis, PlannedRun};
 use crate::campaign::settings::NodeKind;
-use crate::campaign::step_coverage::StepCoverage;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::results::step_coverage::StepCoverage;
 use crate::run::Protocol;
 
 pub(super) mod pairs;

@@ -2,7 +2,6 @@
 //! Races between requests and lagging replicas need many requests that overlap.
 
 use crate::base::time::Span;
-use crate::campaign::pace;
 use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::BATCH_SIZES;
 use crate::campaign::plan::planner::{Planner, TimedScenario};
@@ -10,6 +9,7 @@ use crate::campaign::plan::{Basis, PlannedRun};
 use crate::campaign::settings::LatencyShape;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::failure::Failure;
+use crate::results::pace;
 use crate::run::Protocol;
 
 pub(in crate::campaign) const NAME: &str = "stress";

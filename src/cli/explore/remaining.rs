@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::ExploreScope;
 use super::report::LevelDurations;
 use crate::base::text::format_thousands;
-use crate::campaign::progress::now;
+use crate::results::progress::now;
 use crate::run::explore::{ExploreResults, Explorer, Part, Size};
 
 /// Maximum time for counting the missing runs after the budget is used up.

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use rumormill_core::internal::with_shown_labels;
 
-use crate::campaign::progress::now;
+use crate::results::progress::now;
 
 /// Maximum size of the request line and the headers, in bytes.
 /// It is generous, because browsers send the cookies of all local servers.

@@ -10,12 +10,12 @@ use crate::base::hash::hash_of;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::Span;
 use crate::campaign::findings::save::{self, format_with_program, sanitize_file_name};
-use crate::campaign::subject::Subject;
 use crate::cli::shell_word;
 use crate::picture::live::Slider;
 use crate::report::commands::run_command;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
+use crate::subject::Subject;
 
 /// Maximum number of faults that a page can add.
 const MAX_ADDED_FAULTS: usize = 100;

@@ -5,7 +5,6 @@ use rumormill_core::internal::SavedProgram;
 use super::environment::choose_variables;
 use super::start_errors::{check_program, find_program_problem, start_failure};
 use super::{ExternalProgramArgs, format_options};
-use crate::campaign::subject::{RunningProgram, StartDate};
 use crate::cli::{Failure, print_note, system_file};
 use crate::deployment::Deployment;
 use crate::process::system::{Software, System};
@@ -13,6 +12,7 @@ use crate::process::{Program, ProgramPool};
 use crate::registry::Protocols;
 use crate::scenario::Date;
 use crate::scenario::document::ScenarioError;
+use crate::subject::{RunningProgram, StartDate};
 use crate::test_mode::freeze_in_tests;
 
 impl ExternalProgramArgs {

@@ -6,9 +6,9 @@ use super::FileResult;
 use crate::base::hash::IndexMap;
 use crate::base::text::file_names::to_os;
 use crate::base::text::{format_count, printable};
-use crate::campaign::tally::VerdictCount;
 use crate::cli::ci::Outcome;
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
+use crate::results::tally::VerdictCount;
 use crate::workload::Verdict;
 
 /// Format version of the output of `--json`.

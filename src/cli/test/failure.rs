@@ -10,13 +10,13 @@ use crate::base::text::shell_word;
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::{SearchLimits, ShrinkResult, search};
 use crate::campaign::known::hide_known_failures;
-use crate::campaign::progress::now;
 use crate::cli::ci::{Case, Suite};
 use crate::cli::{Failure, extend_json, format_row, print, print_note, regress, shrink};
 use crate::report::Report;
 use crate::report::commands::run_command;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
+use crate::results::progress::now;
 
 /// The outcome of the steps after a failure. An error is kept until the report has been printed.
 pub(super) struct FollowUp {

@@ -9,9 +9,6 @@ use super::{VirtualTest, replay_command};
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::known::{SortedRun, format_entry};
-use crate::campaign::reach::list_effective_groups;
-use crate::campaign::subject::Subject;
-use crate::campaign::tally::{Cause, KnownTally};
 use crate::cli::ci::{Case, Suite};
 use crate::cli::progress::progress_output;
 use crate::cli::{Failure, print, shrink};
@@ -19,6 +16,9 @@ use crate::report::short::known::add_entry;
 use crate::report::short::{Findings, describe_further_failure};
 use crate::report::terminal::{Row, Screen};
 use crate::report::{Overridden, Report};
+use crate::results::reach::list_effective_groups;
+use crate::results::tally::{Cause, KnownTally};
+use crate::subject::Subject;
 use crate::workload::Verdict;
 
 impl VirtualTest<'_> {

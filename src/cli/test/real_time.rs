@@ -12,7 +12,6 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::known::SortedRun;
-use crate::campaign::progress::now;
 use crate::campaign::seeds::{CountedSeeds, SeedRun, count_seeds};
 use crate::campaign::tracing::{self, FileTracer};
 use crate::cli::ci::{Case, Suite};
@@ -33,6 +32,7 @@ use crate::process::{
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report, exit_code};
+use crate::results::progress::now;
 use crate::run::Summary;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::fault::{FaultKind, NemesisKind};

@@ -9,11 +9,11 @@ use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
-use crate::campaign::hunt_result::{Calibrated, Divergence, Finding, HuntResult, Obstacle};
-use crate::campaign::reach::{FaultGroup, Reach};
-use crate::campaign::step_coverage::TaskCoverage;
-use crate::campaign::tally::{CountedWarning, Tally};
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
+use crate::results::hunt_result::{Calibrated, Divergence, Finding, HuntResult, Obstacle};
+use crate::results::reach::{FaultGroup, Reach};
+use crate::results::step_coverage::TaskCoverage;
+use crate::results::tally::{CountedWarning, Tally};
 use crate::workload::Verdict;
 
 /// Maximum number of tasks whose steps are shown.

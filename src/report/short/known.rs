@@ -3,9 +3,9 @@
 use super::describe_subject;
 use super::pass::Pass;
 use crate::base::text::{format_count, printable};
-use crate::campaign::tally::{CountedEntry, KnownTally};
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::report::{Report, system};
+use crate::results::tally::{CountedEntry, KnownTally};
 use crate::workload::Verdict;
 
 /// The reason why runs with only known failures do not pass.

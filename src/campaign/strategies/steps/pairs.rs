@@ -16,7 +16,7 @@ use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
 use crate::base::time::{Offset, Span};
 use crate::campaign::plan::planner::Planner;
-use crate::campaign::step_coverage::StepFault;
+use crate::results::step_coverage::StepFault;
 use crate::scenario::Scenario;
 use crate::sim::fault::{FaultKind, NemesisKind};
 use crate::sim::network::LinkOverride;

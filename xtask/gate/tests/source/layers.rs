@@ -37,7 +37,7 @@ fn within_package(file: &str) -> &str {
 }
 
 /// Returns the part to which a file belongs.
-/// `sim` names a file and its folder, `protocol/mod.rs` only a file. The longest name wins.
+/// `sim` names a file and its folder, `protocol.rs` only a file. The longest name wins.
 fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
     let path = within_package(file);
     let holds = |name: &str| {

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use rumormill_core::internal::{DiskModel, SavedDisk, SavedProgram};
 
-use super::variables::format_fingerprint;
 use crate::base::hash::stable_hash;
 use crate::deployment::Deployment;
 use crate::failure::Failure;
@@ -14,6 +13,10 @@ use crate::run::{Protocol, Summary};
 use crate::scenario::Date;
 #[cfg(unix)]
 use crate::{base::time::Time, failure::Exit, process::ProgramPool};
+
+pub(crate) mod variables;
+
+use variables::format_fingerprint;
 
 /// The nodes under test, ready to run scenarios in virtual time.
 #[derive(Clone, Copy)]

@@ -6,10 +6,10 @@ use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_co
 
 use super::KnownTally;
 use crate::base::hash::IndexMap;
-use crate::campaign::reach::FaultGroup;
 use crate::report::failures::{SERVER_EXITED, find_logged_error};
 use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
+use crate::results::reach::FaultGroup;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, NemesisKind};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::campaign::reach::FaultGroup;
 use crate::deployment::KnownFailure;
+use crate::results::reach::FaultGroup;
 
 /// The known failures of some runs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

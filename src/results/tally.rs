@@ -64,7 +64,7 @@ pub(crate) struct SeedResults {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct CountedWarning {
     /// Equal for similar warnings. It begins with the rank of their topic.
-    pub(super) kind: String,
+    pub(crate) kind: String,
     pub(crate) runs: u64,
     /// The warning of the first of these runs.
     pub(crate) text: String,
