@@ -4,7 +4,7 @@
 //! You can extend the registry: [`Protocols::and`] adds a node of your own, and all commands of
 //! [`cli::main`](crate::cli::main) can then run it.
 
-use rumormill_core::internal::{ANCHORS_KEY, AnchoredFault, Registry, add_built_ins};
+use rumormill_core::internal::{Registry, ScenarioFile, add_built_ins};
 use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
@@ -261,10 +261,7 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
         let is_new = |figure: &&Figure| !figures.iter().any(|other| other.name == figure.name);
         figures.extend(entry.figures.iter().filter(is_new).collect::<Vec<_>>());
     }
-    let mut anchors = generator.subschema_for::<Vec<AnchoredFault>>().to_value();
-    anchors["description"] =
-        "The steps after which the faults of a saved failure began. With them, `regress` aims each fault again.".into();
-    let mut schema = generator.into_root_schema_for::<crate::scenario::Scenario>().to_value();
+    let mut schema = generator.into_root_schema_for::<ScenarioFile>().to_value();
     let exactly_one_of = |properties: serde_json::Map<String, serde_json::Value>, about: &str| {
         serde_json::json!({
             "type": "object", "description": about, "properties": properties,
@@ -275,7 +272,6 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
         protocol_schemas,
         "The name of the protocol, with its settings. It can be left out if `--bin` replaces it.",
     );
-    schema["properties"][ANCHORS_KEY] = anchors;
     if let Some(required) = schema["required"].as_array_mut() {
         required.retain(|key| key != "protocol" && key != "nodes");
     }

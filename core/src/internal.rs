@@ -54,8 +54,8 @@ pub use crate::run::supervision::report::{StuckHandler, report_stuck_handlers_wi
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::variation::{describe_variation, list_needed_variation, rare_path_uses};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
-pub use crate::scenario::anchors::{ANCHORS_KEY, read_anchors, with_anchors};
 use crate::scenario::document::Document;
+pub use crate::scenario::file::ScenarioFile;
 use crate::scenario::links::{Link, Links};
 pub use crate::scenario::names::{is_usable_name, with_node_names};
 pub use crate::scenario::needs::check_fault_needs;

@@ -24,12 +24,12 @@ use crate::sim::network::{NetworkConfig, Profile};
 use crate::workload::has_sized_values;
 use crate::workload::load::Load;
 
-pub(crate) mod anchors;
 #[doc(hidden)]
 pub mod document;
 pub mod draw;
 #[doc(hidden)]
 pub mod expect;
+pub(crate) mod file;
 mod graph;
 pub mod groups;
 pub mod links;
@@ -47,7 +47,7 @@ mod types;
 mod validation;
 pub(crate) mod variation;
 
-use document::{Document, Item, Raw, ScenarioError};
+use document::{Document, Raw, ScenarioError};
 use expect::Expect;
 pub use graph::TopologySeed;
 use groups::NodeGroup;
@@ -327,15 +327,7 @@ impl Scenario {
     /// Parses a document, and checks everything that does not depend on the protocol or the workload.
     #[doc(hidden)]
     pub fn read(document: &Document) -> Result<Scenario, ScenarioError> {
-        let document = &*names::expand_names(document);
-        let document = &*rest::expand_rest(document);
-        let document = &*anchors::without_anchors(document)?;
-        let root = document.get("").expect("the root of a document always exists");
-        let mut scenario: Scenario = root.map_err(anchors::offer_key)?;
-        if document.root().child("timeout").is_none_or(Item::is_null) {
-            scenario.timeout = scenario.default_timeout();
-        }
-        scenario.find_error().map_or(Ok(scenario), |error| Err(document.locate_error(error)))
+        file::ScenarioFile::read(document).map(|file| file.scenario)
     }
 
     /// Returns an error if the scenario simulates disks, which external programs do not use.
@@ -439,6 +431,12 @@ impl Scenario {
 
     /// Returns the scenario as JSON, without the keys that have their default values.
     pub fn to_concise_json(&self) -> String {
+        self.to_concise_document().root().pretty()
+    }
+
+    crate::former_name!(concise => to_concise_json(self: &Self) -> String);
+
+    fn to_concise_document(&self) -> Document {
         let minimal = Document::parse("a minimal scenario", MINIMAL_SCENARIO)
             .and_then(|document| Scenario::read(&document));
         let mut defaults = minimal.expect("the minimal scenario is valid");
@@ -448,10 +446,8 @@ impl Scenario {
         defaults.timeout = self.default_timeout();
         let mut document = self.to_document();
         document.remove_keys_equal_to(&defaults.to_document(), &["network"]);
-        document.root().pretty()
+        document
     }
-
-    crate::former_name!(concise => to_concise_json(self: &Self) -> String);
 
     fn to_document(&self) -> Document {
         let json = serde_json::to_string(self).expect("a scenario can be written as JSON");

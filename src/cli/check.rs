@@ -4,14 +4,14 @@
 use std::io::Write;
 use std::path::Path;
 
-use rumormill_core::internal::with_anchors;
+use rumormill_core::internal::ScenarioFile;
 
 use super::load::{Overrides, load, load_document, read_scenario};
 use super::tested_program::note_unused;
 use super::{CliResult, Failure, print, system_file};
 use crate::base::text::file_names::to_path;
 use crate::base::text::printable;
-use crate::campaign::findings::save::{to_document, with_program};
+use crate::campaign::findings::save::with_program;
 use crate::deployment::{self, FILE_NAME};
 use crate::registry::{Protocols, schema};
 use crate::scenario::document::Document;
@@ -74,11 +74,8 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         }
         loaded => loaded?,
     };
-    let mut document = to_document(&loaded.scenario)?;
-    if let Some(anchors) = &loaded.anchors {
-        document = with_anchors(document, anchors);
-    }
-    let document = with_program(document, loaded.saved_program.as_ref());
+    let file = ScenarioFile { scenario: loaded.scenario, anchors: loaded.anchors };
+    let document = with_program(file.to_document(), loaded.saved_program.as_ref());
     print(out, &document.root().pretty())?;
     Ok(0)
 }

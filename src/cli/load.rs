@@ -6,7 +6,7 @@ use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use rumormill_core::internal::{
-    AnchoredFault, NodeLabels, SavedProgram, SystemChoices, read_anchors, show_role_names, with_role_names,
+    AnchoredFault, NodeLabels, SavedProgram, ScenarioFile, SystemChoices, show_role_names, with_role_names,
 };
 
 use super::output_paths::ReservedFile;
@@ -375,13 +375,13 @@ fn load_with<'a>(
     let named_entry =
         document.root().find("protocol").and_then(|choice| protocols.find(choice.keys().first()?));
     let with_names = named_entry.map(|entry| with_role_names(entry.protocol, &document));
-    let scenario = Scenario::read(with_names.as_deref().unwrap_or(&document)).map_err(|error| {
+    let contents = ScenarioFile::read(with_names.as_deref().unwrap_or(&document)).map_err(|error| {
         let is_cause = |assignment: &&String| assignment.split('=').next() == Some(&error.path);
         let cause = overrides.set.iter().rfind(is_cause);
         let hint = cause.and_then(|assignment| suggest_full_key(protocols, &document, assignment));
         Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
-    let anchors = read_anchors(with_names.as_deref().unwrap_or(&document));
+    let ScenarioFile { scenario, anchors } = contents;
     let Some(registry_entry) = protocols.find(&scenario.protocol.name) else {
         let name = &scenario.protocol.name;
         let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");

@@ -49,7 +49,7 @@ use crate::run::panics::QuietThread;
 use crate::run::shrink::Shrinker;
 use crate::run::shrink::search::shrink_in_test;
 use crate::run::shrink::times::storm_end;
-use crate::run::test_failure::{ScenarioFile, VIEW, describe_failure, explain, is_failure, type_in_code};
+use crate::run::test_failure::{ScenarioText, VIEW, describe_failure, explain, is_failure, type_in_code};
 use crate::run::variation::rare_path_uses;
 use crate::run::{Protocol, Summary, of, read};
 use crate::scenario::Scenario;
@@ -170,7 +170,7 @@ impl fmt::Debug for Storm {
             let failure = describe_failure(*protocol, &node_type(), scenario, &summary);
             return write!(f, "a run that fails. {failure}");
         }
-        let file = ScenarioFile::new(scenario.to_concise_json());
+        let file = ScenarioText::new(scenario.to_concise_json());
         let (test, explanation) = (file.property_test(&node_type()), explain(*protocol, scenario, &summary));
         write!(f, "a run in which the judge finds no failure. {test}\n{explanation}\n{}", file.save(&[VIEW]))
     }

@@ -15,9 +15,9 @@ use crate::base::hash::hash_of;
 use crate::base::text::{escape_invisible, printable, shell_word, truncate_chars};
 use crate::base::time::Time;
 use crate::scenario::Scenario;
-use crate::scenario::anchors::with_anchors;
 use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
+use crate::scenario::file::ScenarioFile;
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::problem_kind::Fingerprint;
@@ -42,11 +42,16 @@ pub(super) fn describe_failure(
     // Bounds were written for the original run. A smaller one may miss them even after the fix.
     let bounds = scenario.expect.bounds.clone().into_iter().filter(|_| summary.verdict == Verdict::Pass);
     let expect = Expect { bounds: bounds.collect(), ..Expect::default() };
-    let file = ScenarioFile::new(Scenario { expect, ..scenario.clone() }.to_concise_json());
+    let failing = Scenario { expect, ..scenario.clone() };
+    let file = ScenarioText::new(failing.to_concise_json());
     let (test, explanation) = (file.regression_test(node_type), explain(protocol, scenario, summary));
     let needs = list_needed_variation(protocol, scenario, summary);
     let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
-    format!("{test}\n{explanation}\n{needs}{}", file.with_anchors(protocol, scenario).save(&[REGRESS, VIEW]))
+
+    // The printed test has no anchors, because it cannot aim faults.
+    let anchored = ScenarioFile { scenario: failing, anchors: Some(find_anchors(protocol, scenario, None)) };
+    let file = ScenarioText { json: anchored.to_concise_document().root().pretty(), ..file };
+    format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
 }
 
 /// Returns the diagram of a run, and its verdict with a sentence.
@@ -100,21 +105,14 @@ pub(super) const RUN: Command = Command { label: "rerun", name: "run" };
 pub(super) const VIEW: Command = Command { label: "see it", name: "view" };
 
 /// The text of a scenario, with a name that is the same whenever the text is.
-pub(super) struct ScenarioFile {
+pub(super) struct ScenarioText {
     json: String,
     name: String,
 }
 
-impl ScenarioFile {
-    pub(super) fn new(json: String) -> ScenarioFile {
-        ScenarioFile { name: format!("run_{:08x}", hash_of(&json) as u32), json }
-    }
-
-    /// Returns the file with the anchors of its scenario. The printed test omits them: it cannot aim faults.
-    fn with_anchors(self, protocol: &dyn Protocol, scenario: &Scenario) -> ScenarioFile {
-        let document = Document::parse(&self.name, &self.json).expect("a serialized scenario is valid JSON");
-        let json = with_anchors(document, &find_anchors(protocol, scenario, None)).root().pretty();
-        ScenarioFile { json, ..self }
+impl ScenarioText {
+    pub(super) fn new(json: String) -> ScenarioText {
+        ScenarioText { name: format!("run_{:08x}", hash_of(&json) as u32), json }
     }
 
     /// Returns the scenario as a raw string of Rust.

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::anchors::ANCHORS_KEY;
 use super::document::Document;
+use super::file::ANCHORS_KEY;
 use super::roles::parse_roles;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Span;

@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{AnchoredFault, SavedProgram, find_anchors, with_anchors, with_node_names};
+use rumormill_core::internal::{AnchoredFault, SavedProgram, ScenarioFile, find_anchors, with_node_names};
 
 use super::FailedRun;
 use crate::atomic_file;
@@ -58,7 +58,7 @@ pub(crate) fn save_failure_of_program(
     recorded: Option<&[AnchoredFault]>,
     program: Option<&SavedProgram>,
 ) -> Result<SavedFile, Failure> {
-    save_text(scenario, &format_failure(protocol, scenario, recorded, program)?, Path::new(FOLDER))
+    save_text(scenario, &format_failure(protocol, scenario, recorded, program), Path::new(FOLDER))
 }
 
 /// Saves the failure of a hunt. If that fails, and the hunt has a folder of its own, saves it in there.
@@ -69,7 +69,7 @@ pub(crate) fn save_failure_of_hunt(
 ) -> Result<SavedFile, Failure> {
     let FailedRun { scenario, anchors, .. } = run;
     let program = subject.to_saved_program();
-    let text = format_failure(subject.protocol, scenario, anchors.as_deref(), program.as_ref())?;
+    let text = format_failure(subject.protocol, scenario, anchors.as_deref(), program.as_ref());
     match (save_text(scenario, &text, Path::new(FOLDER)), hunt_folder) {
         (Err(_), Some(folder)) => save_text(scenario, &text, &folder.join(FOLDER)),
         (result, _) => result,
@@ -106,10 +106,10 @@ fn format_failure(
     scenario: &Scenario,
     recorded: Option<&[AnchoredFault]>,
     program: Option<&SavedProgram>,
-) -> Result<String, Failure> {
+) -> String {
     let scenario = explicit(protocol, scenario);
-    let document = with_anchors(to_document(&scenario)?, &find_anchors(protocol, &scenario, recorded));
-    Ok(with_program(document, program).root().pretty())
+    let anchors = Some(find_anchors(protocol, &scenario, recorded));
+    with_program(ScenarioFile { scenario, anchors }.to_document(), program).root().pretty()
 }
 
 pub(crate) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rumormill_core::internal::{
-    AnchoredFault, Fingerprint, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours,
-    find_anchors, list_needed_variation, with_anchors,
+    AnchoredFault, Fingerprint, ScenarioFile, Search, SearchError, SearchPosition, Shrunk, Timeline,
+    add_neighbours, find_anchors, list_needed_variation,
 };
 
 use super::budget::Budget;
@@ -28,7 +28,6 @@ use crate::results::progress::{StatusLine, now};
 use crate::run::shrink::End;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
-use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
 use crate::subject::Subject;
 use crate::test_mode::extend_in_tests;
@@ -106,10 +105,10 @@ pub(crate) struct ShrinkResult {
 impl ShrinkResult {
     /// Returns the contents of the file of the smallest scenario.
     pub(crate) fn to_json(&self) -> String {
-        let json = self.after.scenario.to_concise_json();
-        let document = Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON");
+        let file =
+            ScenarioFile { scenario: self.after.scenario.clone(), anchors: Some(self.anchors.clone()) };
         let program = self.subject.to_saved_program();
-        with_program(with_anchors(document, &self.anchors), program.as_ref()).root().pretty()
+        with_program(file.to_concise_document(), program.as_ref()).root().pretty()
     }
 
     /// Returns the error with which the command ends, after it has printed the result: the file was not
@@ -322,7 +321,7 @@ mod tests {
     use crate::protocol::gossip::Gossip;
     use crate::results::progress::ProgressOutput;
     use crate::run::{DrawnSchedule, RepeatedRuns, of, read};
-    use crate::scenario::document::ScenarioError;
+    use crate::scenario::document::{Document, ScenarioError};
     use crate::sim::Observer;
 
     /// Gossip, with a simulated signal during the tenth run.

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::format_thousands;
-use crate::run::test_failure::{REGRESS, ScenarioFile, VIEW};
+use crate::run::test_failure::{REGRESS, ScenarioText, VIEW};
 use crate::sim::deviations::Deviation;
 
 /// The class of a failing run: whether the protocol is to blame.
@@ -250,7 +250,7 @@ impl ExploreResults {
         let vacuous = self.vacuous_reason().map_or(String::new(), |reason| format!("{reason}\n"));
         let scenario = self.minimal_failure(Class::Broken).and_then(|(_, failure)| failure.scenario.as_ref());
         let replay = scenario.map_or_else(String::new, |json| {
-            let file = ScenarioFile::new(json.clone());
+            let file = ScenarioText::new(json.clone());
             format!("\n{}\n{}", file.regression_test("YourNode"), file.save(&[REGRESS, VIEW]))
         });
         assert!(self.survived(), "the protocol does not survive all deviations:\n{self}{vacuous}{replay}");

@@ -13,7 +13,7 @@ use super::watchdog::LIMIT_VARIABLE;
 use crate::base::rounded::format_time;
 use crate::base::text::shell_word;
 use crate::base::thread_pool::lock;
-use crate::run::test_failure::{RUN, ScenarioFile};
+use crate::run::test_failure::{RUN, ScenarioText};
 use crate::scenario::Scenario;
 use crate::sim::handler_status::HandlerCall;
 
@@ -141,7 +141,7 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
         text += &format!("  test    cargo test -- --exact {}\n", shell_word(test));
     }
     if let Some(scenario) = &stuck.scenario {
-        text += &ScenarioFile::new(scenario.to_concise_json()).save(&[RUN]);
+        text += &ScenarioText::new(scenario.to_concise_json()).save(&[RUN]);
     }
     write_to_stderr(&text);
     TEST_FAILED

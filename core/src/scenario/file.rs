@@ -1,0 +1,82 @@
+//! All that a scenario file says: its [`Scenario`], and the keys that change no run.
+//!
+//! Users can build a `Scenario` with a literal, so it gets no new field. Such keys belong here instead.
+
+use std::borrow::Cow;
+
+use schemars::JsonSchema;
+
+use super::document::{Document, Item, ScenarioError};
+use super::{Scenario, names, rest};
+use crate::sim::script::AnchoredFault;
+
+pub(super) const ANCHORS_KEY: &str = "anchors";
+
+/// The contents of a scenario file.
+#[derive(Clone, Debug, JsonSchema)]
+#[schemars(rename = "Scenario", description = "A seeded run and its expected results.", deny_unknown_fields)]
+pub struct ScenarioFile {
+    /// What decides the run.
+    #[schemars(flatten)]
+    pub scenario: Scenario,
+    /// The steps after which the faults of a saved failure began. With them, `regress` aims each fault again.
+    pub anchors: Option<Vec<AnchoredFault>>,
+}
+
+impl ScenarioFile {
+    /// Parses a document, and checks everything that does not depend on the protocol or the workload.
+    pub fn read(document: &Document) -> Result<ScenarioFile, ScenarioError> {
+        let with_ids = names::expand_names(document);
+        let expanded = rest::expand_rest(&with_ids);
+
+        // Serde's `flatten` would lose the positions of errors, so the two parts are read separately.
+        let mut document = Cow::Borrowed(&*expanded);
+        let mut anchors = None;
+        if let Some(written) = document.get(ANCHORS_KEY) {
+            anchors = written?;
+            document.to_mut().remove_key(ANCHORS_KEY);
+        }
+        let root = document.get("").expect("the root of a document always exists");
+        let mut scenario: Scenario = root.map_err(offer_own_keys)?;
+
+        if document.root().child("timeout").is_none_or(Item::is_null) {
+            scenario.timeout = scenario.default_timeout();
+        }
+        match scenario.find_error() {
+            Some(error) => Err(document.locate_error(error)),
+            None => Ok(ScenarioFile { scenario, anchors }),
+        }
+    }
+
+    /// Returns the file with all keys of its scenario.
+    pub fn to_document(&self) -> Document {
+        self.with_own_keys(self.scenario.to_document())
+    }
+
+    /// Returns the file without the keys that have their default values.
+    pub fn to_concise_document(&self) -> Document {
+        self.with_own_keys(self.scenario.to_concise_document())
+    }
+
+    fn with_own_keys(&self, document: Document) -> Document {
+        // A file of a system has the key even without anchors. Otherwise `regress` would take it for an older
+        // file, whose neighbours end after a real time.
+        let is_system = self.scenario.system.is_some();
+        let Some(anchors) = self.anchors.as_ref().filter(|anchors| is_system || !anchors.is_empty()) else {
+            return document;
+        };
+        let json = serde_json::to_string(anchors).expect("anchors can be written as JSON");
+        document.with_values(&[(ANCHORS_KEY.to_owned(), json)])
+    }
+}
+
+/// Adds the keys of the file to the allowed ones, if the error is an unknown key of the scenario itself.
+fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
+    if error.allowed.iter().any(|key| key == "$schema") {
+        let allowed = Vec::from_iter(error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY]));
+        let complete = ScenarioError::unknown_name("key", &error.path, &allowed);
+        error.text = complete.text;
+        error.allowed = complete.allowed;
+    }
+    error
+}
