@@ -38,6 +38,7 @@ pub use crate::run::recovery::{
     check_simulation,
 };
 pub use crate::run::role_names::{show_role_names, with_role_names};
+pub use crate::run::run_options::additions_of;
 pub use crate::run::shrink::load::{may_depend_on_load, with_only_requests};
 pub use crate::run::shrink::position::SearchPosition;
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};

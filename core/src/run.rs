@@ -25,6 +25,7 @@ mod panics;
 pub(crate) mod recovery;
 mod repeated_runs;
 pub(crate) mod role_names;
+pub(crate) mod run_options;
 #[doc(hidden)]
 pub mod shrink;
 mod snapshot_cache;
@@ -51,6 +52,7 @@ pub use figures::METRICS;
 pub use panics::{QuietPanics, catch_node_panic};
 #[doc(hidden)]
 pub use repeated_runs::{Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
+pub use run_options::RunOptions;
 #[doc(hidden)]
 pub use stats::{Stats, Tallies};
 pub use summary::{Summary, summarize};

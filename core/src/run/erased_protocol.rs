@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use rumormill_node::internal::RoleLayout;
 
+use super::run_options::{Detail, RunOptions};
 use super::{RepeatedRuns, Summary};
 use crate::base::rng::Reseed;
 use crate::base::value::Value;
@@ -68,6 +69,19 @@ pub trait Protocol: Sync {
         observer: Option<&mut dyn Observer>,
     ) -> Summary;
 
+    /// Runs and judges the scenario with options. All other ways to run it call this method, so a protocol
+    /// that wraps another needs only this and [`run`](Protocol::run). By default it calls `run`.
+    ///
+    /// # Panics
+    /// As [`run`](Protocol::run) does.
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        let RunOptions { reseed, observer, additions } = options;
+        match additions.log {
+            Some(log) => self.run(scenario, reseed, Some(&mut LogObserver::new(&*log, observer))),
+            None => self.run(scenario, reseed, observer),
+        }
+    }
+
     /// Like [`run`](Protocol::run), and writes what the nodes log, send and receive to `log`.
     #[doc(hidden)]
     fn run_with_log(
@@ -77,13 +91,17 @@ pub trait Protocol: Sync {
         observer: Option<&mut dyn Observer>,
         log: &Arc<dyn LogSink>,
     ) -> Summary {
-        self.run(scenario, reseed, Some(&mut LogObserver::new(&**log, observer)))
+        let mut options = RunOptions::new(reseed, observer);
+        options.additions.log = Some(Arc::clone(log));
+        self.run_with(scenario, options)
     }
 
     /// Like [`run`](Protocol::run), with the additions of a search.
     #[doc(hidden)]
-    fn run_steered(&self, scenario: &Scenario, _steering: &Steering, observer: &mut dyn Observer) -> Summary {
-        self.run(scenario, None, Some(observer))
+    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
+        let mut options = RunOptions::new(None, Some(observer));
+        options.additions.steering = Some(steering);
+        self.run_with(scenario, options)
     }
 
     /// Runs and judges the scenario like [`run`](Protocol::run), but may omit the digest, which is then
@@ -92,7 +110,9 @@ pub trait Protocol: Sync {
     /// # Panics
     /// As [`run`](Protocol::run) does.
     fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        self.run(scenario, None, None)
+        let mut options = RunOptions::default();
+        options.additions.detail = Detail::NoDigest;
+        self.run_with(scenario, options)
     }
 
     /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the
@@ -100,8 +120,10 @@ pub trait Protocol: Sync {
     ///
     /// # Panics
     /// As [`run`](Protocol::run) does.
-    fn run_for(&self, scenario: &Scenario, _figures: &[&str]) -> Summary {
-        self.run_without_digest(scenario)
+    fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
+        let mut options = RunOptions::default();
+        options.additions.detail = Detail::Figures(figures);
+        self.run_with(scenario, options)
     }
 
     /// Like [`run_for`](Protocol::run_for) with the figures that the scenario has bounds for, and with an
@@ -113,7 +135,11 @@ pub trait Protocol: Sync {
         steering: &Steering,
         observer: &mut dyn Observer,
     ) -> Summary {
-        self.run_steered(scenario, steering, observer)
+        let mut options = RunOptions::new(None, Some(observer));
+        options.additions.steering = Some(steering);
+        options.additions.detail =
+            if scenario.expect.bounds.is_empty() { Detail::Figures(&[]) } else { Detail::NoDigest };
+        self.run_with(scenario, options)
     }
 
     /// Prepares the scenario for reruns with different deviations.

@@ -15,7 +15,6 @@ use crate::base::hash::hash_of;
 use crate::base::text::{escape_invisible, printable, shell_word, truncate_chars};
 use crate::base::time::Time;
 use crate::scenario::Scenario;
-use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
 use crate::scenario::file::ScenarioFile;
 use crate::watch::selection::{Focus, Timeline};

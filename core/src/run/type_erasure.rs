@@ -2,14 +2,14 @@
 //! This module is compiled again for each node type, so it holds little other code.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use rumormill_node::internal::RoleLayout;
 
 use super::explicit;
-use std::ops::Range;
-
 use super::panics::{RunEnd, catch_node_panic};
 use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery_of_roles, check_simulation};
+use super::run_options::{Additions, Detail, RunOptions};
 use super::snapshot_cache::SnapshotCache;
 use super::summary::{list_nodes_without_clients, passes, summarize_excusing};
 use super::supervision::Supervision;
@@ -30,10 +30,10 @@ use crate::sim::continuation::with_next_observer;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::FaultHistory;
 use crate::sim::reactive::reactor::Reactor;
-use crate::sim::reactive::steering::Steering;
 use crate::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
 use crate::sim::script::driver::SharedDriver;
 use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
+use crate::watch::log_sink::LogObserver;
 use crate::watch::traffic::Traffic;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{EventCollector, Evidence, Phase, Problem, RunContext, Verdict, Workload};
@@ -69,31 +69,18 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
     ) -> Summary {
+        self.run_with(scenario, RunOptions::new(reseed, observer))
+    }
+
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        let RunOptions { reseed, observer, additions: Additions { log, steering, detail } } = options;
         let setup = Setup { reseed, ..scenario.setup::<N>() };
-        run_and_judge(scenario, setup, Detail::Everything, observer, None)
-    }
+        let driver = steering.and_then(|steering| steering.driver.clone());
+        let Some(log) = log else { return run_and_judge(scenario, setup, detail, observer, driver) };
 
-    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        run_and_judge(scenario, scenario.setup::<N>(), Detail::NoDigest, None, None)
-    }
-
-    fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
-        run_and_judge(scenario, scenario.setup::<N>(), Detail::Figures(figures), None, None)
-    }
-
-    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
-        let driver = steering.driver.clone();
-        run_and_judge(scenario, scenario.setup::<N>(), Detail::Everything, Some(observer), driver)
-    }
-
-    fn run_steered_for_verdict(
-        &self,
-        scenario: &Scenario,
-        steering: &Steering,
-        observer: &mut dyn Observer,
-    ) -> Summary {
-        let detail = if scenario.expect.bounds.is_empty() { Detail::Figures(&[]) } else { Detail::NoDigest };
-        run_and_judge(scenario, scenario.setup::<N>(), detail, Some(observer), steering.driver.clone())
+        // A log also shows the check of recovery, which only a whole summary reports.
+        let mut logger = LogObserver::new(&*log, observer);
+        run_and_judge(scenario, setup, Detail::Everything, Some(&mut logger), driver)
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
@@ -110,27 +97,6 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
             supervision: Supervision::of_scenario(of::<N>(), &scenario),
             scenario,
         })
-    }
-}
-
-/// The parts of a summary that the caller needs.
-#[derive(Clone, Copy)]
-enum Detail<'a> {
-    Everything,
-    /// Everything except the digest.
-    NoDigest,
-    /// Only the verdict, the problems, the warnings, the counters and these figures.
-    Figures(&'a [&'a str]),
-}
-
-impl<'a> Detail<'a> {
-    fn has_digest(self) -> bool {
-        matches!(self, Detail::Everything)
-    }
-
-    /// Returns the figures that the caller needs, or `None` if it needs all.
-    fn figures(self) -> Option<&'a [&'a str]> {
-        if let Detail::Figures(figures) = self { Some(figures) } else { None }
     }
 }
 

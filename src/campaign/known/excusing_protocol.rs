@@ -1,10 +1,8 @@
 //! A protocol whose runs pass if their failure is known. With it, the test of a fixed bug does not fail for
 //! a bug that is accepted, and a new failure is not shrunk into a known one.
 
-use std::sync::Arc;
-
+use rumormill_core::internal::RoleLayout;
 use rumormill_core::internal::script::Clients;
-use rumormill_core::internal::{LogSink, RoleLayout, Steering};
 
 use super::Sorter;
 use crate::base::rng::Reseed;
@@ -12,7 +10,7 @@ use crate::base::value::Value;
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::needs::CrashSubstitute;
 use crate::report::failures::find_failure;
-use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
+use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::Observer;
@@ -97,21 +95,11 @@ impl Protocol for ExcusingProtocol {
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
     ) -> Summary {
-        self.excuse(scenario, self.protocol.run(scenario, reseed, observer))
+        self.run_with(scenario, RunOptions::new(reseed, observer))
     }
 
-    fn run_with_log(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-        log: &Arc<dyn LogSink>,
-    ) -> Summary {
-        self.excuse(scenario, self.protocol.run_with_log(scenario, reseed, observer, log))
-    }
-
-    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
-        self.excuse(scenario, self.protocol.run_steered(scenario, steering, observer))
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        self.excuse(scenario, self.protocol.run_with(scenario, options))
     }
 
     fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::script::Clients;
-use rumormill_core::internal::{FaultNeed, LogSink, NodeLabels, RoleLayout, Steering, check_fault_needs};
+use rumormill_core::internal::{FaultNeed, NodeLabels, RoleLayout, additions_of, check_fault_needs};
 
 use super::listed_writes::{Baseline, ListedWrites, to_baseline_scenario};
 use super::resolve::{check_references, resolve};
@@ -23,7 +23,7 @@ use crate::process::system::{ClientKind, System};
 use crate::process::violations::is_caused_by_node;
 use crate::process::{lock, open_file_limit};
 use crate::report::failures::put_saved_failure_first;
-use crate::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, Summary};
+use crate::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, RunOptions, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
 use crate::scenario::{Choice, Date, ExplicitOperation, Scenario};
@@ -121,23 +121,14 @@ impl Protocol for ExternalProtocol {
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
     ) -> Summary {
-        self.run_within_file_limit(scenario, reseed, observer, Extras::default()).summary
+        self.run_with(scenario, RunOptions::new(reseed, observer))
     }
 
-    fn run_with_log(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-        log: &Arc<dyn LogSink>,
-    ) -> Summary {
-        self.run_within_file_limit(scenario, reseed, observer, Extras { log: Some(log), ..Extras::default() })
-            .summary
-    }
-
-    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
-        let extras = Extras { steering: Some(steering), ..Extras::default() };
-        self.run_within_file_limit(scenario, None, Some(observer), extras).summary
+    fn run_with(&self, scenario: &Scenario, mut options: RunOptions<'_>) -> Summary {
+        let additions = additions_of(&mut options).clone();
+        let extras =
+            Extras { log: additions.log.as_ref(), steering: additions.steering, ..Extras::default() };
+        self.run_within_file_limit(scenario, options.reseed, options.observer, extras).summary
     }
 
     fn announce_comparison(&self, scenario: &Scenario) {

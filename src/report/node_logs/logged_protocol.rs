@@ -4,13 +4,13 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use rumormill_core::internal::script::Clients;
-use rumormill_core::internal::{LogSink, RoleLayout, Steering};
+use rumormill_core::internal::{LogSink, RoleLayout, additions_of};
 
 use super::LogSettings;
 use crate::base::hash::{IndexSet, hash_of};
 use crate::base::rng::Reseed;
 use crate::base::value::Value;
-use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
+use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::Observer;
@@ -87,38 +87,16 @@ impl Protocol for LoggedProtocol {
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
     ) -> Summary {
-        match self.open_log(scenario) {
-            Some(log) => self.protocol.run_with_log(scenario, reseed, observer, &log),
-            None => self.protocol.run(scenario, reseed, observer),
+        self.run_with(scenario, RunOptions::new(reseed, observer))
+    }
+
+    fn run_with(&self, scenario: &Scenario, mut options: RunOptions<'_>) -> Summary {
+        let additions = additions_of(&mut options);
+        // A steered run is left out, because it has faults that its scenario lacks.
+        if additions.log.is_none() && additions.steering.is_none() {
+            additions.log = self.open_log(scenario);
         }
-    }
-
-    fn run_with_log(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-        log: &Arc<dyn LogSink>,
-    ) -> Summary {
-        self.protocol.run_with_log(scenario, reseed, observer, log)
-    }
-
-    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        match self.open_log(scenario) {
-            Some(log) => self.protocol.run_with_log(scenario, None, None, &log),
-            None => self.protocol.run_without_digest(scenario),
-        }
-    }
-
-    fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
-        match self.open_log(scenario) {
-            Some(log) => self.protocol.run_with_log(scenario, None, None, &log),
-            None => self.protocol.run_for(scenario, figures),
-        }
-    }
-
-    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
-        self.protocol.run_steered(scenario, steering, observer)
+        self.protocol.run_with(scenario, options)
     }
 
     fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
