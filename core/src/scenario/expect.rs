@@ -32,7 +32,7 @@ pub struct Expect {
     pub storm: Bounds,
     /// The expected digest. It is compared only if no option of the command line changes the scenario.
     pub digest: Option<String>,
-    /// The [engine](crate::sim::ENGINE) version that produced the digest.
+    /// The [engine](crate::sim::ENGINE) version that produced the digest, or that saved the run of a program.
     /// The digest is compared only if this program has the same version.
     pub engine: Option<u32>,
 }
@@ -288,7 +288,7 @@ impl JsonSchema for Expect {
                     "additionalProperties": false,
                 },
                 "digest": { "type": "string", "pattern": "^[0-9a-f]{16}$", "description": "The expected digest. It is compared only if no option of the command line changes the scenario." },
-                "engine": { "type": "integer", "minimum": 1, "description": "The engine version that produced the digest; the report names this version. The digest is compared only if this program has the same engine version." },
+                "engine": { "type": "integer", "minimum": 1, "description": "The engine version that produced the digest, or that saved the run of a program; the report names this version. The digest is compared only if this program has the same engine version." },
             },
             "additionalProperties": false,
         })

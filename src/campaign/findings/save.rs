@@ -15,6 +15,8 @@ use crate::report::commands::to_public_option;
 use crate::run::{Protocol, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
+use crate::scenario::expect::Expect;
+use crate::sim::ENGINE;
 use crate::subject::Subject;
 
 /// The key of a scenario that has a [`SavedProgram`].
@@ -34,7 +36,7 @@ pub(crate) struct SavedFile {
 /// Writes a scenario to a file, with all random choices written out.
 pub(crate) fn write(subject: Subject, scenario: &Scenario, path: &Path) -> Result<(), Failure> {
     let document = to_document(&explicit(subject.protocol, scenario))?;
-    let text = with_program(document, subject.to_saved_program().as_ref()).root().pretty();
+    let text = format_new_file(document, subject.to_saved_program().as_ref());
     let to_failure = |error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error);
     atomic_file::write(path, text.as_bytes()).map_err(to_failure)
 }
@@ -109,7 +111,19 @@ fn format_failure(
 ) -> String {
     let scenario = explicit(protocol, scenario);
     let anchors = Some(find_anchors(protocol, &scenario, recorded));
-    with_program(ScenarioFile { scenario, anchors }.to_document(), program).root().pretty()
+    format_new_file(ScenarioFile { scenario, anchors }.to_document(), program)
+}
+
+/// Returns a document as the file of a run that has just been made.
+/// That of a program names the engine even without a digest, because `regress` treats older files differently.
+pub(crate) fn format_new_file(mut document: Document, program: Option<&SavedProgram>) -> String {
+    let expect: Expect = document.get("expect").and_then(Result::ok).unwrap_or_default();
+    if program.is_some() && expect.engine != Some(ENGINE) {
+        let expect = Expect { digest: None, engine: Some(ENGINE), ..expect };
+        let json = serde_json::to_string(&expect).expect("expectations can be written as JSON");
+        document.set(&format!("expect={json}")).expect("a scenario is an object");
+    }
+    with_program(document, program).root().pretty()
 }
 
 pub(crate) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
@@ -161,7 +175,7 @@ fn is_same_apart_from_variables(a: &[u8], b: &[u8]) -> bool {
 /// Formats the JSON of a scenario for a file, with the program that its nodes run.
 pub(crate) fn format_with_program(json: &str, subject: Subject) -> String {
     let document = Document::parse("the scenario", json).expect("a serialized scenario is valid JSON");
-    with_program(document, subject.to_saved_program().as_ref()).root().pretty()
+    format_new_file(document, subject.to_saved_program().as_ref())
 }
 
 /// The folder of saved failures, created before it is needed.

@@ -14,7 +14,7 @@ use rumormill_core::internal::{
 use super::budget::Budget;
 use super::failing_run::{FailingRun, ObservedRun};
 use super::needed_settings::list_needed_settings;
-use super::save::{with_identity, with_program};
+use super::save::{format_new_file, with_identity};
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, shell_word};
@@ -108,7 +108,7 @@ impl ShrinkResult {
         let file =
             ScenarioFile { scenario: self.after.scenario.clone(), anchors: Some(self.anchors.clone()) };
         let program = self.subject.to_saved_program();
-        with_program(file.to_concise_document(), program.as_ref()).root().pretty()
+        format_new_file(file.to_concise_document(), program.as_ref())
     }
 
     /// Returns the error with which the command ends, after it has printed the result: the file was not

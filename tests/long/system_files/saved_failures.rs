@@ -130,6 +130,22 @@ fn a_failure_of_a_single_program_needs_its_variable_too() {
         run(&workspace, &format!("test -w echo --node-count 1 --time-limit 1 --env BUG=1 {program}"));
     let output = run(&workspace, &format!("regress {} --neighbours 0 {program}", failure.row("saved")));
     assert_says(&output, 2, &["--env BUG;"]);
+
+    // Versions before engine 8 passed these files. They named their engine only if they had shrunk one.
+    let saved: serde_json::Value = serde_json::from_str(&workspace.read(failure.row("saved"))).unwrap();
+    for (expect, anchors, code) in [
+        (json!({}), None, 0),
+        (json!({ "verdict": "fail", "digest": "0123456789abcdef", "engine": 7 }), None, 0),
+        (json!({ "verdict": "fail", "digest": "0123456789abcdef", "engine": 8 }), None, 2),
+        (json!({}), Some(json!([])), 2),
+    ] {
+        let mut file = saved.clone();
+        file["expect"] = expect;
+        file["anchors"] = json!(anchors);
+        workspace.write("other.json", file.to_string());
+        let output = run(&workspace, &format!("regress other.json --neighbours 0 {program}"));
+        assert_says(&output, code, &["was saved from a run with", "--env BUG"]);
+    }
 }
 
 #[test]
