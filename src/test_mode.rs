@@ -1,4 +1,4 @@
-//! Keeps the real clock out of the results of rumormill's own tests, which set `RUMORMILL_TEST_MODE`.
+//! Keeps the real clock out of the results of rumormill's own tests, which set `RUMORMILL_TEST_MODE=1`.
 //!
 //! Options could do the same, but tests also run commands that they must not change: those of the manual,
 //! those of released scripts, and those that a report prints.
@@ -14,7 +14,7 @@ const EXTENDED_LIMIT: Duration = Duration::from_secs(1_500);
 
 /// Returns whether this is such a test. It gets no notes that depend on the time or the machine.
 pub(crate) fn is_on() -> bool {
-    std::env::var_os("RUMORMILL_TEST_MODE").is_some()
+    std::env::var_os("RUMORMILL_TEST_MODE").is_some_and(|value| value == "1")
 }
 
 /// Returns this limit on real time, or in tests one that a busy machine does not reach.

@@ -90,6 +90,14 @@ impl ProcessHandle {
         }
     }
 
+    /// Returns the process id of the program's supervisor, which passes its exit status on.
+    pub(super) fn supervisor_pid(&self) -> Option<i32> {
+        match self {
+            ProcessHandle::Child { child, is_guarded: true } => i32::try_from(child.id()).ok(),
+            ProcessHandle::Child { is_guarded: false, .. } | ProcessHandle::Fork { .. } => None,
+        }
+    }
+
     /// Returns the exit status, if the process has exited.
     pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
         match self {

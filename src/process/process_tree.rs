@@ -53,6 +53,7 @@ impl CpuUsage {
                 usage.is_busy |= ['R', 'D'].contains(&read_thread_state(thread));
             }
         }
+        usage.is_busy |= process.supervisor_pid().is_some_and(|pid| read_thread_state(pid) == 'R');
         usage
     }
 

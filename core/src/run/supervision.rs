@@ -22,6 +22,7 @@ mod aborts;
 mod input;
 pub(crate) mod report;
 mod thread_usage;
+mod wait_clock;
 mod watchdog;
 
 use thread_usage::NodeThread;

@@ -153,7 +153,13 @@ impl Lockstep {
         loop {
             match self.process.write_input(input) {
                 Some(written_bytes) => input = &input[written_bytes..],
-                None => (is_stdin_closed, input) = (true, &[]),
+                None => {
+                    if !is_stdin_closed {
+                        timeout = ProcessTimeout::start(EXIT_TIMEOUT);
+                    }
+                    is_stdin_closed = true;
+                    input = &[];
+                }
             }
             let (buffer, mut line_start) = (&mut self.process.output, 0);
             while let Some(newline_offset) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {
@@ -169,10 +175,8 @@ impl Lockstep {
             }
             buffer.drain(..line_start);
             scanned_bytes = buffer.len();
-            let failure = match is_stdin_closed {
-                true => (timeout.elapsed() > EXIT_TIMEOUT).then_some(ProcessFailure::Ended),
-                false => timeout.is_expired(&self.process.handle).then_some(ProcessFailure::Hangs),
-            };
+            let ending = if is_stdin_closed { ProcessFailure::Ended } else { ProcessFailure::Hangs };
+            let failure = timeout.is_expired(&self.process.handle).then_some(ending);
             let result = failure.map_or(Ok(()), Err).and_then(|()| {
                 self.wait_for_pipes(!input.is_empty());
                 self.process.check_memory()?;

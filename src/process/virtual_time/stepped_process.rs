@@ -16,8 +16,9 @@ use crate::process::external_node::{Body, NodeContext, Timer};
 use crate::process::failures::LastInput;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::{EXIT_TIMEOUT, Environment, Pipes, ProcessHandle};
+use crate::process::process_tree::ProcessTimeout;
 use crate::process::stderr::StderrLog;
-use crate::process::{Program, guard, read_clock};
+use crate::process::{Program, guard};
 use crate::report::error_lines::exit_cause;
 
 /// Maximum real time that a program may take to handle one input.
@@ -259,8 +260,9 @@ impl Process {
 
     /// Reads stderr to its end, for at most [`EXIT_TIMEOUT`]: a child process may keep the pipe open.
     fn drain_stderr(&mut self) {
-        let (start, mut chunk) = (read_clock(), [0; 1 << 13]);
-        while start.elapsed() < EXIT_TIMEOUT {
+        let mut timeout = ProcessTimeout::start(EXIT_TIMEOUT);
+        let mut chunk = [0; 1 << 13];
+        while !timeout.is_expired(&self.handle) {
             match try_read(&mut self.stderr, &mut chunk) {
                 Some(0) => break,
                 Some(count) => self.stderr_log.add(&chunk[..count]),
@@ -269,7 +271,7 @@ impl Process {
         }
         self.stderr_log.flush();
         // A process closes its files shortly before its exit status is available.
-        while self.handle.exit_status().is_none() && start.elapsed() < EXIT_TIMEOUT {
+        while self.handle.exit_status().is_none() && !timeout.is_expired(&self.handle) {
             std::thread::sleep(Duration::from_millis(1));
         }
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rumormill_node::internal::with_shown_labels;
 
+use super::wait_clock::WaitClock;
 use super::{RUNS, Recipe, spawn_and_wait};
 use crate::base::text::{printable, truncate_chars};
 use crate::base::thread_pool::{STACK_BYTES, lock};
@@ -18,7 +19,8 @@ use crate::watch::descriptions::describe_payload;
 const MAX_CHARS: usize = 200;
 
 /// Real time between two checks whether the report can still wait for the input.
-const CHECK_INTERVAL: Duration = Duration::from_millis(5);
+/// It is no shorter than the unit of CPU times, in which the [`WaitClock`] advances.
+const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A thread that waits for one run to repeat.
 pub(super) struct Repeater(Sender<Box<dyn FnOnce() + Send>>);
@@ -44,11 +46,14 @@ impl Repeater {
         };
         self.0.send(Box::new(with_shown_labels(repeat))).ok()?;
 
-        for _ in 0..timeout.as_millis() / CHECK_INTERVAL.as_millis() {
+        let mut clock = WaitClock::default();
+        let mut waited = Duration::ZERO;
+        while waited < timeout {
             match description.recv_timeout(CHECK_INTERVAL) {
                 Err(RecvTimeoutError::Timeout) if !has_second_overflow() => {}
                 result => return result.ok()?,
             }
+            waited += clock.advance(CHECK_INTERVAL);
         }
         None
     }

@@ -20,7 +20,7 @@ use crate::sim::handler_status::HandlerCall;
 /// The exit code of a test program with a failed test.
 const TEST_FAILED: u8 = 101;
 
-/// Maximum real time for finding the input of a handler, and the same while the memory is filling up.
+/// Maximum wait for the input of a handler, and the same while the memory is filling up.
 const INPUT_TIMEOUT: Duration = Duration::from_secs(5);
 const URGENT_INPUT_TIMEOUT: Duration = Duration::from_millis(300);
 

@@ -1,4 +1,4 @@
-//! What the operating system says about the thread of a run. Only Linux says anything, in `/proc`.
+//! What the operating system says about the threads of runs. Only Linux says anything, in `/proc`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -32,6 +32,50 @@ pub(super) struct Usage {
     /// Whether the thread is in the signal handler of SIGABRT, and in that of SIGSEGV.
     pub(super) is_aborting: bool,
     pub(super) has_faulted: bool,
+}
+
+/// A measurement of this process.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ProcessUsage {
+    pub(super) cpu_time: Duration,
+    /// The number of threads that run or wait for a core, apart from the one that measures.
+    pub(super) other_runnable_threads: u32,
+}
+
+impl ProcessUsage {
+    pub(super) fn measure() -> Option<ProcessUsage> {
+        let threads = std::fs::read_dir("/proc/self/task").ok()?.flatten();
+        let stats = threads.filter_map(|thread| Stat::read(&thread.path().join("stat")));
+        let runnable = stats.filter(|stat| stat.has_state("R")).count() as u32;
+        Some(ProcessUsage {
+            cpu_time: Stat::read(Path::new("/proc/self/stat"))?.cpu_time()?,
+            other_runnable_threads: runnable.saturating_sub(1),
+        })
+    }
+}
+
+/// The fields of proc_pid_stat(5) from the third on. The second is a name, which may have spaces.
+struct Stat(Vec<String>);
+
+impl Stat {
+    fn read(path: &Path) -> Option<Stat> {
+        let bytes = std::fs::read(path).ok()?;
+        let text = String::from_utf8_lossy(&bytes);
+        Some(Stat(text.rsplit_once(')')?.1.split_whitespace().map(str::to_owned).collect()))
+    }
+
+    fn has_state(&self, state: &str) -> bool {
+        self.0.first().is_some_and(|field| field == state)
+    }
+
+    /// Returns the field that has this number in the manual.
+    fn number(&self, field: usize) -> Option<u64> {
+        self.0.get(field - 3)?.parse().ok()
+    }
+
+    fn cpu_time(&self) -> Option<Duration> {
+        Some(Duration::from_millis((self.number(14)? + self.number(15)?) * TICK_MILLIS))
+    }
 }
 
 /// Returns whether a thread of this process is blocked in `write` or `writev`, if that is known. It may hold
@@ -69,19 +113,14 @@ impl NodeThread {
     }
 
     pub(super) fn measure(&self) -> Option<Usage> {
-        let bytes = std::fs::read(self.stat_file.as_ref()?).ok()?;
-        let text = String::from_utf8_lossy(&bytes);
-        // The fields have the numbers of proc_pid_stat(5). The second is a name, which may have spaces.
-        let fields = Vec::from_iter(text.rsplit_once(')')?.1.split_whitespace());
-        let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
-
+        let stat = Stat::read(self.stat_file.as_ref()?)?;
         // A signal is blocked while its handler runs.
-        let blocked_signals = field(32)?;
+        let blocked_signals = stat.number(32)?;
         let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
-        let is_asleep = fields[0] == "S";
+        let is_asleep = stat.has_state("S");
         Some(Usage {
-            cpu_time: Duration::from_millis((field(14)? + field(15)?) * TICK_MILLIS),
-            memory_bytes: field(24)? * PAGE_BYTES,
+            cpu_time: stat.cpu_time()?,
+            memory_bytes: stat.number(24)? * PAGE_BYTES,
             is_asleep,
             may_wait_for_reader: is_asleep && is_any_thread_writing() != Some(false),
             is_aborting: is_handling(SIGABRT),

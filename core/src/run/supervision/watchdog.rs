@@ -1,7 +1,7 @@
 //! The thread that notices a handler which does not return.
 //!
-//! It counts the CPU time of the handler's thread, so a busy machine, a debugger or a full pipe fails no
-//! node.
+//! It counts the CPU time of the handler's thread, and its waits by a [`WaitClock`]. So a busy machine, a
+//! debugger or a full pipe fails no node.
 
 use std::sync::{Arc, Once};
 use std::time::Duration;
@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::input::Repeater;
 use super::report::{self, Symptom};
 use super::thread_usage::Usage;
+use super::wait_clock::WaitClock;
 use super::{RUNS, aborts, spawn_and_wait};
 use crate::base::thread_pool::lock;
 use crate::base::time::Span;
@@ -37,15 +38,17 @@ const ABORT_POLLS: u32 = 6;
 #[derive(Debug, Default)]
 pub(super) struct Delay {
     polls: u32,
-    polls_asleep: u32,
-    /// Those of them at which no output was blocked.
-    polls_blocked: u32,
+    wait_clock: WaitClock,
+    asleep: Duration,
+    /// The part of that time in which no output was blocked.
+    blocked: Duration,
     first_usage: Option<Usage>,
 }
 
 impl Delay {
     /// Counts a poll that has found the same call running. Returns what is wrong with it, if anything.
-    fn count_poll(&mut self, usage: Option<Usage>, limit: Duration) -> Option<Symptom> {
+    /// `waited` is the time since the last poll that counts if the call is asleep.
+    fn count_poll(&mut self, usage: Option<Usage>, waited: Duration, limit: Duration) -> Option<Symptom> {
         self.polls += 1;
         let Some(usage) = usage else {
             if aborts::is_pending() && self.polls >= ABORT_POLLS / 2 {
@@ -59,8 +62,12 @@ impl Delay {
             return Some(if usage.has_faulted { Symptom::StackOverflow } else { Symptom::Abort });
         }
 
-        self.polls_asleep += u32::from(usage.is_asleep);
-        self.polls_blocked += u32::from(usage.is_asleep && !usage.may_wait_for_reader);
+        if usage.is_asleep {
+            self.asleep += waited;
+            if !usage.may_wait_for_reader {
+                self.blocked += waited;
+            }
+        }
         let first = self.first_usage.get_or_insert(usage);
         let cpu_time = usage.cpu_time.saturating_sub(first.cpu_time);
         let has_grown = usage.memory_bytes.saturating_sub(first.memory_bytes) >= MAX_GROWTH_BYTES;
@@ -68,10 +75,10 @@ impl Delay {
             Some(Symptom::CpuTime(limit))
         } else if has_grown && cpu_time >= limit / GROWTH_FACTOR {
             Some(Symptom::Memory)
-        } else if POLL_INTERVAL * self.polls_blocked >= limit * REAL_TIME_FACTOR {
+        } else if self.blocked >= limit * REAL_TIME_FACTOR {
             Some(Symptom::RealTime(limit * REAL_TIME_FACTOR))
         } else {
-            (POLL_INTERVAL * self.polls_asleep >= limit).then_some(Symptom::Waits)
+            (self.asleep >= limit).then_some(Symptom::Waits)
         }
     }
 }
@@ -124,8 +131,9 @@ fn watch(limit: Duration, repeater: &Repeater) {
                 && run.status.poll()
             {
                 let call = run.status.latest_call();
-                findings
-                    .extend(delay.count_poll(usage, limit).map(|symptom| (Arc::clone(run), call, symptom)));
+                let waited = delay.wait_clock.advance(POLL_INTERVAL);
+                let symptom = delay.count_poll(usage, waited, limit);
+                findings.extend(symptom.map(|symptom| (Arc::clone(run), call, symptom)));
             } else {
                 *delay = Delay::default();
             }
@@ -167,7 +175,8 @@ mod tests {
     /// Returns the first symptom within an hour, and the number of its poll.
     fn find_symptom(usage_at: impl Fn(u32) -> Option<Usage>) -> Option<(u32, Symptom)> {
         let mut delay = Delay::default();
-        (0..36_000).find_map(|poll| Some((poll, delay.count_poll(usage_at(poll), DEFAULT_LIMIT)?)))
+        (0..36_000)
+            .find_map(|poll| Some((poll, delay.count_poll(usage_at(poll), POLL_INTERVAL, DEFAULT_LIMIT)?)))
     }
 
     fn computing(poll: u32) -> Usage {
@@ -204,9 +213,9 @@ mod tests {
             let usage = Usage { is_asleep: true, may_wait_for_reader, ..computing(0) };
             let mut delay = Delay::default();
             for _ in 1..600 {
-                delay.count_poll(Some(usage), DEFAULT_LIMIT);
+                delay.count_poll(Some(usage), POLL_INTERVAL, DEFAULT_LIMIT);
             }
-            assert_eq!(delay.count_poll(Some(usage), DEFAULT_LIMIT), Some(expected));
+            assert_eq!(delay.count_poll(Some(usage), POLL_INTERVAL, DEFAULT_LIMIT), Some(expected));
         }
     }
 
