@@ -1,6 +1,6 @@
 //! The messages, log lines, requests and outages of diagrams are compared with the events of their runs, with
 //! their texts, counts and times. The nodes are in Rust, so files, calls and faults are left to
-//! `tests/long/diagram_truth.rs`.
+//! `tests/long/traced/diagram_truth.rs`.
 
 use rumormill::NodeId;
 use rumormill::protocol;

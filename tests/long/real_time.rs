@@ -1,0 +1,5 @@
+//! Tests with a deadline on the real clock. The gate runs them while no build and no search does.
+
+mod busy_jobs;
+mod process;
+mod signals;

@@ -1,0 +1,8 @@
+//! What hunts and other searches find, and how they report it.
+
+mod campaigns;
+mod explore;
+mod hunt;
+mod hunt_plan;
+mod known_failures;
+mod steps;

@@ -1,0 +1,30 @@
+//! Traced programs and whole systems: verdicts, faults and saved failures. They need Linux on x86-64.
+
+mod broken_systems;
+mod ci;
+mod client_programs;
+mod diagram_truth;
+mod diagrams;
+mod differential;
+mod exercise;
+mod file_operations;
+mod forked;
+mod forwarding;
+mod hangs;
+mod host;
+mod machine;
+mod printed_commands;
+mod private_files;
+mod program_disks;
+mod recovery;
+mod servers;
+mod shortages;
+mod sockets;
+mod spins;
+mod stalls;
+mod stepped;
+mod stops;
+mod system_files;
+mod tested_program;
+mod threads;
+mod virtual_time;
