@@ -7,7 +7,7 @@ export CARGO_INCREMENTAL := "1"
 check:
     .ci/run format source clippy docs
 
-# these stages of the gate, or all
+# these jobs or stages of the gate, or all
 gate *STAGES:
     .ci/run {{STAGES}}
 
@@ -15,17 +15,17 @@ gate *STAGES:
 test *ARGUMENTS:
     cargo test {{ARGUMENTS}}
 
-# the long suites of traced programs and of processes in real time
+# the long tests, or some: just long sockets
 long *NAMES:
-    cargo test --test long -- {{NAMES}}
+    cargo test --profile long --test long -- {{NAMES}}
 
-# the tests with about ten times as many seeds
-thorough:
-    RUMORMILL_THOROUGH=1 cargo test --workspace && RUMORMILL_THOROUGH=1 cargo test --test long
+# the tests with about ten times as many seeds, which takes hours
+thorough *NAMES:
+    .ci/run thorough -- {{NAMES}}
 
-# update snapshots, pinned digests, the schema and the glossary, and show what changed
+# update snapshots, pinned digests and seeds, the schema and the glossary, and show what changed
 bless:
-    UPDATE_EXPECT=1 cargo test --workspace; UPDATE_EXPECT=1 cargo test --test long; git diff --stat
+    export UPDATE_EXPECT=1; cargo test -p gate; cargo test --no-fail-fast; cargo test --profile long --test long -- --skip examples::; git diff --stat
 
 # run a scenario
 run SCENARIO:
@@ -57,4 +57,4 @@ packages:
 
 # the drawings and screenshots of README and docs (needs chromium)
 pictures:
-    cargo test --test browser -- pictures
+    cargo test --profile long --test browser -- pictures

@@ -9,6 +9,10 @@ permissions:
 
 jobs:
   gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [main, wide]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:
@@ -18,7 +22,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup component add clippy rustfmt
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.job }}
 
   # The two commands of the README, on the machines where newcomers try them. Tests that cannot run there skip themselves.
   test:

@@ -10,6 +10,10 @@ permissions:
   contents: read
 
 jobs:
+  thorough:
+    if: github.ref_type == 'tag'
+    uses: ./.github/workflows/thorough.yml
+
   build:
     strategy:
       fail-fast: false
@@ -51,7 +55,7 @@ jobs:
 
   release:
     if: github.event_name == 'push'
-    needs: build
+    needs: [thorough, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

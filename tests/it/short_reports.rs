@@ -2,7 +2,7 @@
 //! get.
 
 use expect_test::expect;
-use support::{BASIC_TRACING, CommandOutput, TRACING, Workspace, few_or_many, program, root, skip_without};
+use support::{BASIC_TRACING, CommandOutput, TRACING, Workspace, is_thorough, program, root, skip_without};
 
 /// Options of `test` under which gossip loses values in some seeds.
 const LOSSY: &str = "test -w broadcast -p gossip:anti_entropy=null --loss 0.1 --time-limit 2";
@@ -107,7 +107,7 @@ fn the_reports_of_built_in_scenarios_fit_a_screen() {
     let slow = ["failure-detector", "mesh", "thousand-nodes"];
     for file in std::fs::read_dir(root().join("scenarios")).unwrap().map(|entry| entry.unwrap().path()) {
         let name = file.file_stem().unwrap().to_str().unwrap();
-        if file.is_file() && (!slow.contains(&name) || few_or_many(0, 1) == 1) {
+        if file.is_file() && (!slow.contains(&name) || is_thorough()) {
             let output = Workspace::new().run(["run".as_ref(), file.as_os_str()]);
             let limit = if output.stdout.starts_with("PASS") { 14 } else { 30 };
             assert!(output.code == 0 && line_count(&output) <= limit, "{output:?}");

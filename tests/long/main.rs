@@ -1,5 +1,5 @@
-//! The long suites: traced programs, whole systems, and processes in real time.
-//! Run them with `cargo test --test long`.
+//! The long tests: traced programs, searches, the manual, the examples, and processes in real time.
+//! CONTRIBUTING.md says how to run them.
 //!
 //! The gate always runs them, and plain `cargo test` does not.
 //! Each of their features also has a quick test in `tests/it/`.
@@ -16,6 +16,8 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
+mod commands;
+mod examples;
 mod manual;
 mod planted;
 mod real_time;

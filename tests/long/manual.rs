@@ -1,105 +1,62 @@
-//! Runs the commands on every page of the manual.
-//! With PAGE=WORD, it runs only the pages whose path has that word.
+//! Runs the commands on every page of the manual. Each page that has some is a test.
+
+mod rust_tutorial;
+mod shards;
 
 use support::manual::{Kind, Session, list_pages, parse_blocks, read};
-use support::{TRACING, root, skip_without};
+use support::{TRACING, skip_without};
 
-/// The page that builds a crate, and so has a test of its own.
-const RUST_TUTORIAL: &str = "docs/tutorials/rust.md";
+/// Makes a test for each page, such as `guides::any_language` for docs/guides/any-language.md.
+macro_rules! pages {
+    ($($folder:ident: $($page:ident),*;)*) => {
+        const PAGES: &[(&str, &str)] = &[$($((stringify!($folder), stringify!($page))),*),*];
 
-/// Builds without the optimiser, and sends the crate's program through the stand-in for rumormill.
-const CARGO: &str = r#"
-export CARGO_NET_OFFLINE=true CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_OPT_LEVEL=0 CARGO_PROFILE_DEV_DEBUG=0
-export CARGO_PROFILE_DEV_DEBUG_ASSERTIONS=false CARGO_PROFILE_DEV_OVERFLOW_CHECKS=false
-cargo() {
-    if [ "$1 $2" = "run --" ]; then
-        command cargo build &&
-            MANUAL_NAME=target/debug/my-node MANUAL_PROGRAM=$CARGO_TARGET_DIR/debug/my-node rumormill "${@:3}"
-    else
-        command cargo "$@"
-    fi
-}"#;
-
-fn is_selected(page: &str) -> bool {
-    page.contains(&std::env::var("PAGE").unwrap_or_default())
+        $(mod $folder {
+            $(#[test]
+            fn $page() {
+                super::run_page(stringify!($folder), stringify!($page));
+            })*
+        })*
+    };
 }
 
-fn run_pages(is_included: fn(&str) -> bool) {
-    if skip_without(&["bash", "python3", "jq", TRACING]) {
-        return;
+pages! {
+    concepts: runs, virtual_time;
+    guides: any_language, checks, choosing, ci, clients, experiments, explore, failures, fanout_exercises,
+        gossipsub, histories, hunting, installing, logs, membership, networks, rare_paths, running_a_node,
+        scenarios, seeing, teaching, troubleshooting, web_applications;
+    measurements: broadcast, choosing;
+    reference: commands, fanout, formats, scenarios, sweeps, system_file;
+    tutorials: maelstrom, service;
+}
+
+fn to_path(folder: &str, page: &str) -> String {
+    format!("docs/{folder}/{}.md", page.replace('_', "-"))
+}
+
+fn run_page(folder: &str, page: &str) {
+    if !skip_without(&["bash", "python3", "jq", TRACING]) {
+        Session::new("").run_page(&to_path(folder, page));
     }
-    let mut failed = Vec::new();
-    for page in list_pages("docs") {
-        if page == RUST_TUTORIAL || !is_included(&page) || !is_selected(&page) {
-            continue;
-        }
-        if std::panic::catch_unwind(|| Session::new("").run_page(&page)).is_err() {
-            failed.push(page);
-        }
-    }
-    assert!(failed.is_empty(), "these pages fail: {failed:?}");
 }
 
 #[test]
-fn the_guides_work() {
-    run_pages(|page| page.starts_with("docs/guides/"));
+fn a_page_has_a_test_if_and_only_if_it_has_commands() {
+    let has_commands = |page: &String| {
+        parse_blocks(&read(page)).iter().any(|block| matches!(block.kind, Kind::Console(_) | Kind::Script))
+    };
+    let with_commands = Vec::from_iter(list_pages("docs").into_iter().filter(has_commands));
+
+    let mut tested = Vec::from_iter(PAGES.iter().map(|(folder, page)| to_path(folder, page)));
+    tested.push(rust_tutorial::PAGE.to_owned());
+    tested.sort();
+    assert_eq!(tested, with_commands);
 }
 
-#[test]
-fn all_other_pages_work() {
-    run_pages(|page| !page.starts_with("docs/guides/"));
-}
-
-/// Returns the block of a page that names this file as its test.
+/// Returns the block of a page that names a file of tests/long/manual as its test.
 fn find_listing(page: &str, language: &str) -> String {
-    let kind = Kind::TestedBy("tests/long/manual.rs".to_owned());
+    let is_ours =
+        |kind: &Kind| matches!(kind, Kind::TestedBy(path) if path.starts_with("tests/long/manual/"));
     let mut blocks = parse_blocks(&read(page)).into_iter();
-    blocks.find(|block| block.kind == kind && block.language == language).unwrap().text
-}
-
-#[test]
-fn the_shards_of_the_guide_to_ci_are_merged() {
-    const PAGE: &str = "docs/guides/ci.md";
-    if !is_selected(PAGE) || skip_without(&["bash"]) {
-        return;
-    }
-    // A built-in protocol stands in for the service, since eight hunts of servers would take long.
-    let find_commands =
-        |language| find_listing(PAGE, language).replace("rumormill hunt", "rumormill hunt -p gossip");
-    let check = "rumormill merge part-* --out again | grep '^PASS.* 4 runs'; test -d whole";
-    Session::new("").run_script(&(find_commands("sh") + check));
-
-    let jobs = find_commands("yaml").replace("${{ matrix.shard }}", "$shard");
-    let steps = jobs.lines().filter_map(|line| line.trim().strip_prefix("- run: rumormill "));
-    let [hunt, merge] = steps.collect::<Vec<_>>()[..] else { panic!("{jobs}") };
-    Session::new("").run_script(&format!(
-        "for shard in 1 2 3 4; do rumormill {hunt}; mv part part-$shard; done; rumormill {merge}; {check}"
-    ));
-}
-
-#[test]
-fn the_rust_tutorial_works() {
-    if !is_selected(RUST_TUTORIAL) || skip_without(&["bash", "cargo", "cc"]) {
-        return;
-    }
-    // The gate builds its new crates in the same folder and with the same profile, so they share the
-    // simulator.
-    let target = root().join("target/new-crates/target");
-    let session = Session::new(&format!("export CARGO_TARGET_DIR='{}'{CARGO}", target.display()));
-    session.run_page(RUST_TUTORIAL);
-
-    session.run_script("cd ..; rm -r my-node");
-    session.run_script(&find_listing("README.md", "sh"));
-
-    session.run_script("mkdir examples");
-    session.write("examples/shipped.rs", &find_listing("docs/guides/running-a-node.md", "rust,ignore"));
-    session.run_script(
-        r#"cargo build --example shipped
-        head -n 3 ../examples/requests.jsonl | "$CARGO_TARGET_DIR/debug/examples/shipped" | grep -F '[42]'"#,
-    );
-
-    session.run_script(&format!("cd ..; ln -s '{}' rumormill; mkdir -p old/src; cd old", root().display()));
-    let dependencies = find_listing("docs/guides/your-own-node.md", "toml");
-    session.write("Cargo.toml", &format!("[package]\nname = 'old'\nedition = '2024'\n{dependencies}"));
-    session.run_script("touch src/lib.rs; cargo tree | grep rumormill-core");
+    blocks.find(|block| is_ours(&block.kind) && block.language == language).unwrap().text
 }

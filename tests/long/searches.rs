@@ -2,6 +2,7 @@
 
 mod campaigns;
 mod explore;
+mod ext4;
 mod hunt;
 mod hunt_plan;
 mod known_failures;

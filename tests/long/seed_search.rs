@@ -1,26 +1,30 @@
-//! Finds the seed to which a hunt gives a certain kind of run, so that no test relies on the order of the
-//! plan.
+//! Finds the seed to which a hunt gives a certain kind of run, so that a change of the plan needs only
+//! `just bless`.
 
+use expect_test::Expect;
 use support::CommandOutput;
 
 /// The number of seeds among which every strategy must have had a run.
 const EARLY_SEEDS: u64 = 40;
 
-/// Returns an early seed whose hunt says all these parts, and its output.
+/// Returns the recorded seed, whose hunt says all these parts, and its output.
 /// The parts must name the kind of run.
 ///
-/// `likely_seed` is tried first, which only saves time.
+/// # Panics
+/// If that seed no longer fits. The message has an early seed that does, and `just bless` records it.
 #[track_caller]
 pub(crate) fn find_seed(
-    likely_seed: u64,
+    recorded: Expect,
     parts: &[&str],
     hunt: impl Fn(u64) -> CommandOutput,
 ) -> (u64, CommandOutput) {
-    for seed in std::iter::once(likely_seed).chain(0..EARLY_SEEDS) {
+    let recorded_seed = recorded.data().parse().unwrap();
+    for seed in std::iter::once(recorded_seed).chain(0..EARLY_SEEDS) {
         let output = hunt(seed);
         if parts.iter().all(|part| output.contains(part)) {
+            recorded.assert_eq(&seed.to_string());
             return (seed, output);
         }
     }
-    panic!("no early seed says {parts:?}; seed {likely_seed} gives {:?}", hunt(likely_seed));
+    panic!("no early seed says {parts:?}; seed {recorded_seed} gives {:?}", hunt(recorded_seed));
 }

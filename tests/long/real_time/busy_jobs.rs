@@ -124,6 +124,9 @@ fn a_note_says_if_python_compiles_many_modules_at_each_start() {
 
     let test = "unset RUMORMILL_TEST_MODE; \"$RUMORMILL\" test --time-limit 1";
     assert_eq!(workspace.shell(test).stderr.matches("Python compiles more than").count(), 1);
+    let other_value = workspace.shell("RUMORMILL_TEST_MODE=0 \"$RUMORMILL\" test --time-limit 1");
+    assert!(other_value.stderr.contains("Python compiles"), "only 1 turns the mode of tests on");
+
     let compiled = workspace.shell(&format!("python3 -m compileall -q . && {test}"));
     assert!(compiled.code == 0 && !compiled.contains("Python compiles"), "{compiled:?}");
 }

@@ -1,5 +1,6 @@
 //! `hunt`, and the nemesis "reactive" behind it.
 
+use expect_test::expect;
 use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;
 use rumormill::cluster::Cluster;
@@ -349,7 +350,7 @@ fn some_seeds_are_stress_runs_unless_the_load_is_given() {
         run(&workspace, &format!("hunt --nemesis pause --budget 0s --seed {seed} {options}"))
     };
     let (seed, stressed) =
-        find_seed(4, &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
+        find_seed(expect!["4"], &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
     assert_eq!(stressed.code, 2, "{stressed:?}");
 
     let failure = &hunt(seed, "--env MOST=190 --json").json()["failures"][0];

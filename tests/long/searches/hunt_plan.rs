@@ -1,6 +1,7 @@
 //! The plan of a hunt: faults at every step, the limit on restarts, loads that end during a fault, and
 //! `--for`.
 
+use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
@@ -25,13 +26,13 @@ fn hunt(workspace: &Workspace, options: &str) -> CommandOutput {
 #[track_caller]
 fn assert_a_seed_says(
     workspace: &Workspace,
-    likely_seed: u64,
+    recorded_seed: Expect,
     options: &str,
     code: i32,
     parts: &[&str],
 ) -> u64 {
     let (seed, output) =
-        find_seed(likely_seed, parts, |seed| hunt(workspace, &format!("{options} --seed {seed}")));
+        find_seed(recorded_seed, parts, |seed| hunt(workspace, &format!("{options} --seed {seed}")));
     assert_eq!(output.code, code, "{output:?}");
     seed
 }
@@ -41,11 +42,11 @@ fn assert_a_seed_says(
 pub(crate) fn hunt_with(
     workspace: &Workspace,
     strategy: &str,
-    likely_seed: u64,
+    recorded_seed: Expect,
     options: &str,
 ) -> (u64, Value) {
     let hunt_seed = |seed| hunt(workspace, &format!("{options} --seed {seed} --json"));
-    let (seed, output) = find_seed(likely_seed, &[&format!("\"{strategy}\": 1\n")], hunt_seed);
+    let (seed, output) = find_seed(recorded_seed, &[&format!("\"{strategy}\": 1\n")], hunt_seed);
     (seed, output.json())
 }
 
@@ -98,9 +99,11 @@ fn a_saved_run_of_steps_or_failovers_has_the_same_history() {
     // The history has all times.
     // The check fails with its checksum, except in the short run of the calibration.
     let check = "checks.sum = 'test $(wc -l <$RUMORMILL_HISTORY) -lt 42 || { cksum; exit 1; }'";
-    for (name, strategy, seed) in
-        [("service", "steps", 0), ("service", "restarts", 5), ("raft", "failovers", 1)]
-    {
+    for (name, strategy, seed) in [
+        ("service", "steps", expect!["0"]),
+        ("service", "restarts", expect!["5"]),
+        ("raft", "failovers", expect!["1"]),
+    ] {
         let Some(workspace) = planted(name) else { return };
         workspace.write("rumormill.toml", workspace.read(&format!("{name}.toml")) + check);
         let (_, result) = hunt_with(&workspace, strategy, seed, "--nemesis-interval 1 --budget 0s");
@@ -163,7 +166,8 @@ fn restarts_and_actions_are_interrupted_at_their_steps() {
         else {
             return;
         };
-        let (_, result) = hunt_with(&workspace, "restarts", 4, &format!("--nemesis {kinds} --budget 0s"));
+        let (_, result) =
+            hunt_with(&workspace, "restarts", expect!["4"], &format!("--nemesis {kinds} --budget 0s"));
         assert!(result["failures"][0]["message"].as_str().unwrap().contains("torn"), "{result}");
     }
 }
@@ -175,7 +179,8 @@ fn an_interrupted_action_runs_again_on_the_same_node_and_a_restart_follows() {
     else {
         return;
     };
-    let (_, result) = hunt_with(&workspace, "resumed actions", 1, "--nemesis kill,action --budget 0s");
+    let (_, result) =
+        hunt_with(&workspace, "resumed actions", expect!["1"], "--nemesis kill,action --budget 0s");
     let failure = &result["failures"][0];
     assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 1, &["stale"]);
 }
@@ -205,7 +210,7 @@ fn a_client_that_works_under_a_lease_is_paused_until_that_has_expired() {
     }
     let workspace = Workspace::with("rumormill.toml", include_str!("../../fixtures/lease/rumormill.toml"));
     workspace.write("lease.py", include_str!("../../fixtures/lease/lease.py"));
-    let seed = assert_a_seed_says(&workspace, 2, "", 0, &["faults of one client"]);
+    let seed = assert_a_seed_says(&workspace, expect!["2"], "", 0, &["faults of one client"]);
 
     let broken = hunt(&workspace, &format!("--seed {seed} --env BUG=unfenced --budget 0s"));
     assert_says(&broken, 1, &["acknowledged value", "with faults of one client"]);
@@ -215,7 +220,7 @@ fn a_client_that_works_under_a_lease_is_paused_until_that_has_expired() {
 #[test]
 fn the_first_runs_have_few_restarts() {
     let Some(workspace) = system("sync", "") else { return };
-    let (_, result) = hunt_with(&workspace, "swarm", 0, "--nemesis kill");
+    let (_, result) = hunt_with(&workspace, "swarm", expect!["0"], "--nemesis kill");
     assert!((1..=5).contains(&result["reached"]["faults"]["kill"].as_u64().unwrap()), "{result}");
 }
 
@@ -232,7 +237,7 @@ fn with_all_kinds_some_early_runs_have_only_one() {
 #[test]
 fn a_long_outage_needs_no_option_and_can_be_the_only_kind() {
     let Some(workspace) = planted("service") else { return };
-    assert_a_seed_says(&workspace, 9, SERVICE, 0, &["1 long outage"]);
+    assert_a_seed_says(&workspace, expect!["9"], SERVICE, 0, &["1 long outage"]);
     assert_says(
         &hunt(&workspace, &format!("{SERVICE} --seeds 0..3 --nemesis long-outage")),
         0,

@@ -7,6 +7,7 @@
 
 use std::sync::LazyLock;
 
+use rumormill::hash::stable_hash;
 use rumormill::rng::Key;
 use support::{CommandOutput, TRACING, Workspace, few_or_many, skip_without};
 
@@ -32,24 +33,38 @@ enum Place {
     All,
 }
 
-/// The server also knows `looping`. A run with it takes 30 s of CPU time, so it has tests of its own.
-const BEHAVIOURS: &[(&str, Nature)] = &[
-    ("healthy", Nature::Correct),
-    ("slow-to-start", Nature::Correct),
-    ("slow-to-answer", Nature::Correct),
-    ("rejects-duplicates", Nature::Correct),
-    ("dies-of-duplicates", Nature::Correct),
-    ("only-leader-answers", Nature::Correct),
-    ("refusing", Nature::Follower),
-    ("refusing-writes", Nature::Follower),
-    ("dead", Nature::Broken),
-    ("hanging", Nature::Broken),
-    ("hanging-writes", Nature::Broken),
-    ("failing", Nature::Broken),
-    ("forgetful", Nature::Broken),
-    ("crashing", Nature::Broken),
-    ("crash-looping", Nature::Broken),
-];
+/// Lists the behaviours, and makes a test of each. So several machines can divide the table.
+macro_rules! behaviours {
+    ($($test:ident: $name:literal, $nature:ident;)*) => {
+        const BEHAVIOURS: &[(&str, Nature)] = &[$(($name, Nature::$nature)),*];
+
+        mod verdicts {
+            $(#[test]
+            fn $test() {
+                super::assert_verdicts($name, super::Nature::$nature);
+            })*
+        }
+    };
+}
+
+// The server also knows `looping`. A run with it takes 30 s of CPU time, so it has tests of its own.
+behaviours! {
+    healthy: "healthy", Correct;
+    slow_to_start: "slow-to-start", Correct;
+    slow_to_answer: "slow-to-answer", Correct;
+    rejects_duplicates: "rejects-duplicates", Correct;
+    dies_of_duplicates: "dies-of-duplicates", Correct;
+    only_leader_answers: "only-leader-answers", Correct;
+    refusing: "refusing", Follower;
+    refusing_writes: "refusing-writes", Follower;
+    dead: "dead", Broken;
+    hanging: "hanging", Broken;
+    hanging_writes: "hanging-writes", Broken;
+    failing: "failing", Broken;
+    forgetful: "forgetful", Broken;
+    crashing: "crashing", Broken;
+    crash_looping: "crash-looping", Broken;
+}
 
 const OWN_LOAD: &str = "requests = './system load'\n[checks]\nkept = './system check'";
 const LOAD_WITHOUT_FINAL_WRITE: &str = "requests = './system short-load'\n[checks]\nkept = './system check'";
@@ -185,23 +200,16 @@ impl Cell {
     }
 }
 
-/// Runs some cells of each behaviour with this nature, or all of them.
-fn assert_verdicts(nature: Nature) {
-    let mut stream = Key::new(0, "cells").stream();
+/// Runs some cells of a behaviour, or all of them.
+fn assert_verdicts(behaviour: &'static str, nature: Nature) {
+    let mut stream = Key::new(stable_hash(behaviour), "cells").stream();
+    let mut cells = list_cells(behaviour, nature);
     let mut wrong_reports = Vec::new();
-    for (behaviour, _) in BEHAVIOURS.iter().filter(|(_, other)| *other == nature) {
-        let mut cells = list_cells(behaviour, nature);
-        for _ in 0..few_or_many(2, cells.len() as u64) {
-            let cell = cells.swap_remove(stream.below(cells.len() as u64) as usize);
-            wrong_reports.extend(cell.find_wrong_report(stream.below(1000)));
-        }
+    for _ in 0..few_or_many(2, cells.len() as u64) {
+        let cell = cells.swap_remove(stream.below(cells.len() as u64) as usize);
+        wrong_reports.extend(cell.find_wrong_report(stream.below(1000)));
     }
     assert!(wrong_reports.is_empty(), "{}", wrong_reports.join("\n"));
-}
-
-#[test]
-fn no_broken_system_gets_a_clean_pass() {
-    assert_verdicts(Nature::Broken);
 }
 
 #[test]
@@ -237,16 +245,6 @@ fn once_in_reads_each_node() {
         let output = run_with_kill(&workspace, "1s", "");
         assert!(output.contains(words), "{}", output.stdout);
     }
-}
-
-#[test]
-fn no_correct_system_fails() {
-    assert_verdicts(Nature::Correct);
-}
-
-#[test]
-fn nodes_may_refuse_as_long_as_one_serves() {
-    assert_verdicts(Nature::Follower);
 }
 
 #[test]

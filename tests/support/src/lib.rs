@@ -23,8 +23,8 @@ pub use environment::send_signal;
 pub use environment::{TIMEOUT, fixed_command, search_path, with_input};
 pub use in_process::{find_usage_error, run_for, run_text};
 pub use needs::{
-    BASIC_TRACING, DEV_FULL, JUNIT_PARSER, NAMESPACES, NON_UTF8_NAMES, OTHER_USERS, TRACING, WITHOUT_NETWORK,
-    WITHOUT_PROC, skip_without,
+    BASIC_TRACING, DEV_FULL, DOTNET, JUNIT_PARSER, LOOP_DEVICE, NAMESPACES, NON_UTF8_NAMES, OTHER_USERS,
+    TRACING, WITHOUT_NETWORK, WITHOUT_PROC, skip_without,
 };
 pub use paths::{built_program, example, program, root};
 pub use size::{few_or_many, is_thorough};

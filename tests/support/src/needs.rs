@@ -31,6 +31,12 @@ pub const NAMESPACES: &str = "nested namespaces with IPv6";
 /// The right to become another user, and to trace that user's processes.
 pub const OTHER_USERS: &str = "root with the capability SYS_PTRACE";
 
+/// The right to mount a file system in a file.
+pub const LOOP_DEVICE: &str = "root and a loop device";
+
+/// The SDK of .NET, for which Debian has no package.
+pub const DOTNET: &str = "dotnet";
+
 /// pytest, whose Python can import junitparser.
 pub const JUNIT_PARSER: &str = "pytest with junitparser";
 
@@ -70,7 +76,7 @@ pub fn skip_without(needs: &[&str]) -> bool {
 /// Returns whether the gate does without this need. It may run in a container, and as any user.
 fn is_optional_in_gate(need: &str) -> bool {
     match need {
-        WITHOUT_PROC | WITHOUT_NETWORK | NAMESPACES => true,
+        WITHOUT_PROC | WITHOUT_NETWORK | NAMESPACES | LOOP_DEVICE | DOTNET => true,
         OTHER_USERS => try_script("[ $(id -u) = 0 ]", "become root").is_err(),
         _ => false,
     }
@@ -108,6 +114,9 @@ fn probe(need: &str) -> Result<(), Lack> {
             "setpriv --reuid 65534 sh -c 'yes $$' | { read -r pid && readlink -v /proc/$pid/exe; }",
             "become root; in Docker or Podman, add --cap-add SYS_PTRACE",
         ),
+        LOOP_DEVICE => {
+            try_script("unshare --mount losetup --find", "become root; in Docker, add --privileged")
+        }
         DEV_FULL => write_to_dev_full(),
         NON_UTF8_NAMES => {
             try_script(r#"touch "$(printf 'caf\351')""#, "set TMPDIR to a file system of Linux")
@@ -122,7 +131,9 @@ fn probe(need: &str) -> Result<(), Lack> {
         ),
         // rustup and other version managers have a launcher for each tool, whether or not they can start it.
         "rustfmt" => try_script("rustfmt --version", "use `rustup component add rustfmt`"),
-        "cc" | "c++" | "node" | "pytest" | "ruby" => try_script(&format!("{need} --version"), INSTALL),
+        "cc" | "c++" | DOTNET | "node" | "pytest" | "ruby" => {
+            try_script(&format!("{need} --version"), INSTALL)
+        }
         "go" => try_script("go version", INSTALL),
         program => try_script(&format!("command -v '{program}'"), INSTALL),
     }

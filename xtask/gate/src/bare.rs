@@ -30,7 +30,7 @@ const LAUNCHERS: [&str; 3] = [
 ];
 
 /// A module that is left out, because it computes for long.
-const SKIPPED_MODULE: &str = "stalls";
+const SKIPPED_MODULE: &str = "traced::stalls";
 
 pub(super) fn run_tests() -> Outcome {
     let folder = Path::new("/tmp").join(format!("rumormill-bare-{}", std::process::id()));
@@ -66,13 +66,12 @@ fn run_tests_in(folder: &Path) -> Outcome {
     };
     let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
     let mut results = String::new();
-    for target in ["it", "long"] {
-        let tests = find_test_program(target)?;
+    for (target, profile) in [("it", "test"), ("long", "long")] {
+        let tests = find_test_program(target, profile)?;
         let names = output(command(&tests).args(["--list", "--format", "terse"]))?;
         let names = names.lines().filter_map(|line| line.strip_suffix(": test"));
         let chosen = names.filter(|name| is_chosen(target, name));
-        let report =
-            output(launch(launcher).arg(&tests).args(["--test-threads", "8", "--exact"]).args(chosen))?;
+        let report = output(launch(launcher).arg(&tests).arg("--exact").args(chosen))?;
         results += &format!(
             "{target}, with `{launcher}`: {}\n",
             report.trim_end().lines().last().unwrap_or_default()
@@ -91,9 +90,17 @@ fn is_chosen(target: &str, test: &str) -> bool {
 }
 
 /// Returns the program of a target of tests, which `cargo test` has built.
-pub(super) fn find_test_program(target: &str) -> Result<PathBuf, String> {
-    let messages =
-        output(command("cargo").args(["test", "--test", target, "--no-run", "--message-format", "json"]))?;
+pub(super) fn find_test_program(target: &str, profile: &str) -> Result<PathBuf, String> {
+    let messages = output(command("cargo").args([
+        "test",
+        "--profile",
+        profile,
+        "--test",
+        target,
+        "--no-run",
+        "--message-format",
+        "json",
+    ]))?;
     let mut messages =
         messages.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     let artifact =

@@ -25,14 +25,14 @@ enum Profile {
 }
 
 pub(super) fn run_tests() -> Outcome {
-    let program = find_test_program("it")?;
+    let program = find_test_program("it", "test")?;
     let list = output(command(&program).args(["--list", "--format", "terse"]))?;
     let names = list.lines().filter_map(|line| line.strip_suffix(": test"));
     let tests: Vec<&str> = names.filter(|name| may_trace(name)).collect();
 
     let mut results = String::new();
     for profile in [Profile::Container, Profile::WithoutPtrace] {
-        // Rights belong to a thread and to the processes that it starts, so other stages keep theirs.
+        // Rights belong to a thread and to the processes that it starts, so the next profile begins with all.
         let outcome =
             std::thread::scope(|scope| scope.spawn(|| run_confined(profile, &program, &tests)).join());
         let summary =

@@ -151,9 +151,12 @@ fn published_figures_of_small_clusters_are_met() {
 fn published_figures_of_large_values_are_met() {
     let sizes = WAKU_SIZES.into_iter().take(few_or_many(1, 3) as usize);
     sizes.for_each(|size| assert_met(&waku(size, few_or_many(1, 5), Scale::Full)));
-    if few_or_many(0, 1) == 1 {
-        assert_met(&vac(3, Scale::Full));
-    }
+}
+
+#[test]
+#[ignore = "it simulates thousands of nodes; `.ci/run thorough` runs it"]
+fn published_figures_of_large_networks_are_met() {
+    assert_met(&vac(3, Scale::Full));
 }
 
 #[test]

@@ -6,15 +6,32 @@ mod fuzz;
 mod gossipsub;
 mod measured;
 
+use std::process::Command;
+
 use clap::ValueEnum as _;
 use support::few_or_many;
 use xtask::pages::Page;
+
+fn assert_is_up_to_date(page: &str) {
+    let output = Command::new(env!("CARGO_BIN_EXE_xtask")).args(["page", page, "--check"]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[test]
+fn the_page_on_fidelity_is_up_to_date() {
+    assert_is_up_to_date("fidelity");
+}
+
+#[test]
+fn the_page_on_demers_is_up_to_date() {
+    assert_is_up_to_date("demers");
+}
 
 #[test]
 fn every_generator_runs_at_a_tiny_size() {
     for page in Page::value_variants() {
         let name = page.to_possible_value().unwrap();
-        let mut xtask = std::process::Command::new(env!("CARGO_BIN_EXE_xtask"));
+        let mut xtask = Command::new(env!("CARGO_BIN_EXE_xtask"));
         let output = xtask.args(["page", name.get_name(), "--tiny"]).output().unwrap();
         assert!(output.status.success(), "{page:?}: {}", String::from_utf8_lossy(&output.stderr));
         let text = String::from_utf8(output.stdout).unwrap();

@@ -1,6 +1,6 @@
 //! The exact verdicts and sentences of the rule of recovery.
 
-use support::{assert_says, few_or_many};
+use support::assert_says;
 
 use super::{HTTP_LOAD, LOAD_WITHOUT_FINAL_WRITE, LOADS, OWN_LOAD, is_clean_pass, run_with_kill, system};
 
@@ -69,13 +69,11 @@ fn healthy_servers_get_a_clean_pass_that_names_their_role() {
     }
 }
 
-/// The limit for one input is 30 s of CPU time, so this runs only with RUMORMILL_THOROUGH=1.
 #[test]
+#[ignore = "the limit for one input is 30 s of CPU time; `.ci/run thorough` runs it"]
 fn an_endless_loop_is_not_called_an_exit() {
-    for _ in 0..few_or_many(0, 1) {
-        let Some(workspace) = system("looping", "0", 1, OWN_LOAD) else { return };
-        assert_says(&run_with_kill(&workspace, "1s", ""), 1, &["endless loop, after a kill of app0"]);
-    }
+    let Some(workspace) = system("looping", "0", 1, OWN_LOAD) else { return };
+    assert_says(&run_with_kill(&workspace, "1s", ""), 1, &["endless loop, after a kill of app0"]);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! What a saved failure keeps, what it takes from today's system file, and when `regress` says that it tests
 //! nothing.
 
+use expect_test::expect;
 use serde_json::{Value, json};
 
 use super::{Workspace, assert_says, run, system};
@@ -66,7 +67,7 @@ fn a_failure_keeps_its_disk_in_every_command() {
     let Some(workspace) = with_client(script, check) else { return };
     write_scenario(&workspace, &["buy"], outage("crash"));
     let shrink = "shrink large.json --budget 0runs --out strict.json --disk=strict --disk-size 9MB";
-    find_seed(0, &["check: kept"], |seed| run(&workspace, &format!("{shrink} --seed {seed}")));
+    find_seed(expect!["0"], &["check: kept"], |seed| run(&workspace, &format!("{shrink} --seed {seed}")));
 
     assert_says(&run(&workspace, "run strict.json"), 0, &["check: kept", "--disk=strict --disk-size=9MB"]);
     let both = run(&workspace, "regress strict.json large.json --neighbours 0 --json").json();

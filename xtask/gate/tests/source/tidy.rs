@@ -72,7 +72,7 @@ fn there_are_no_leftovers() {
     for folder in ["src", "core/src", "linux/src", "node", "tests", "benches", "examples"] {
         for (file, text) in sources(folder) {
             for word in
-                ["todo!(", "unimplemented!(", "dbg!(", "TODO", "FIXME", "XXX", "#[ignore", "allow(dead_code"]
+                ["todo!(", "unimplemented!(", "dbg!(", "TODO", "FIXME", "XXX", "#[ignore]", "allow(dead_code"]
             {
                 assert!(!text.contains(word), "{file} holds {word}");
             }

@@ -1,0 +1,28 @@
+# The tests with about ten times as many seeds, and with every cell of the table of broken systems.
+name: Thorough
+
+on:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  thorough:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6]
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    container:
+      image: rust:1
+      # Programs in virtual time are traced, also after they have changed their user.
+      options: --security-opt seccomp=unconfined --cap-add SYS_PTRACE
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup component add rustfmt
+      - run: .ci/run thorough -- --partition count:${{ matrix.part }}/6
