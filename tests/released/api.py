@@ -54,6 +54,7 @@ UNWRITTEN = {"Drop", "StructuralPartialEq", "TrivialClone"}
 BODIES = {
     "Clone": "fn clone(&self) -> Self { loop {} }",
     "Copy": "",
+    "Default": "fn default() -> Self { loop {} }",
     "Eq": "",
     "PartialEq": "fn eq(&self, _: &Self) -> bool { loop {} }",
     "std::fmt::Debug": "fn fmt(&self, _: &mut std::fmt::Formatter<'_>) -> std::fmt::Result { loop {} }",
@@ -526,6 +527,8 @@ class Uses:
                 self.collect(self.library.item(bound["trait"]["id"]), required, False, types, impls)
             elif required in BODIES:
                 impls.append((required, filter(None, [BODIES[required]])))
+                if required == "Eq" and "PartialEq" not in dict(impls):
+                    impls.append(("PartialEq", [BODIES["PartialEq"]]))
         if of not in BLANKET:
             impls.append((of, items))
 
