@@ -26,6 +26,12 @@ const WORDS: [&str; 12] = [
     "why",
 ];
 
+/// Keys with the name of such a word, whose values are messages for people or hashes of them.
+const TEXTS: [&str; 2] = [".not_tried[].why", ".warnings[].kind"];
+
+/// Objects whose keys depend on what a hunt draws, which may change with the engine.
+const DRAWN: [&str; 3] = [".inapplicable.", ".reached.steps.", ".strategies."];
+
 /// Runs the scripts of these releases with today's program, and lists the exit codes and the output.
 pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
@@ -80,7 +86,8 @@ fn list_files(folder: &Path, prefix: &str, found: &mut BTreeSet<String>) {
 
 /// Lists the keys of a value with the types of their values.
 fn list_keys(value: &Value, path: &str, found: &mut BTreeSet<String>) {
-    let is_word = || WORDS.iter().any(|key| path.ends_with(&format!(".{key}")));
+    let is_text = || TEXTS.iter().any(|key| path.ends_with(key));
+    let is_word = || WORDS.iter().any(|key| path.ends_with(&format!(".{key}"))) && !is_text();
     let kind = match value {
         Value::Null => "null",
         Value::Bool(_) => "boolean",
@@ -108,8 +115,10 @@ fn list_keys(value: &Value, path: &str, found: &mut BTreeSet<String>) {
 }
 
 /// Leaves out entries that others imply: types of objects and arrays with content, and null beside another
-/// type.
+/// type. Also leaves out the keys of [`DRAWN`] objects.
 pub(super) fn concise(found: &BTreeSet<String>) -> Vec<String> {
+    let is_drawn = |entry: &&String| DRAWN.iter().any(|path| entry.contains(path));
+    let found = &found.iter().filter(|entry| !is_drawn(entry)).cloned().collect();
     let is_implied = |entry: &&String| match entry.rsplit_once(' ') {
         Some((path, "object")) => !entries_with_prefix(found, &format!("{path}.")).is_empty(),
         Some((path, "array")) => !entries_with_prefix(found, &format!("{path}[]")).is_empty(),
