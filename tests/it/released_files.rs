@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 
 use rumormill::sim::ENGINE;
-use support::{TRACING, fixed_command, root, skip_without};
+use support::{CommandOutput, TRACING, assert_says, example, fixed_command, root, skip_without};
 
 /// A release with its files and results.
 struct Release {
@@ -53,7 +53,11 @@ fn copy(from: &Path, to: &Path) {
 
 impl Release {
     fn run(&self, command: &str) -> Output {
-        let mut program = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
+        self.run_program(Path::new(env!("CARGO_BIN_EXE_rumormill")), command)
+    }
+
+    fn run_program(&self, program: &Path, command: &str) -> Output {
+        let mut program = fixed_command(program);
         program.current_dir(self.files.path());
         // Only the verbose report has the digest.
         program.arg("--verbose").args(command.split(' ')).output().unwrap()
@@ -152,6 +156,69 @@ fn a_saved_failure_of_a_web_service_still_fails() {
     let output = release_named("2b6c9e14").run("regress saved/http.json --system system/http.toml");
     let report = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.code() == Some(1) && report.contains("listed"), "{output:?}");
+}
+
+/// Moves the only request of a saved failure behind its fault, and asserts that the first neighbour still
+/// fails. That needs the anchor, and its step under the saved name.
+#[track_caller]
+fn assert_fault_follows_anchor(file: &str, request_time: &str, command: &str) {
+    let release = release_named("e698f39e");
+    let mut saved: serde_json::Value = serde_json::from_str(&release.read(file)).unwrap();
+    saved["operations"][0]["at"] = request_time.into();
+    std::fs::write(release.files.path().join("late.json"), saved.to_string()).unwrap();
+
+    let report =
+        CommandOutput::new(release.run(&format!("{command} late.json --neighbours 1 --json"))).json();
+    assert!(report["verdict"] == "fail" && report["files"][0]["neighbours"] == 1, "{report}");
+}
+
+#[test]
+fn a_saved_fault_of_rust_nodes_follows_its_anchor() {
+    assert_fault_follows_anchor("saved/anchors.json", "150ms", "regress");
+}
+
+#[test]
+fn a_saved_fault_of_a_system_follows_its_anchor() {
+    if skip_without(&[TRACING, "python3"]) {
+        return;
+    }
+    assert_fault_follows_anchor("saved/system-anchors.json", "3ms", "regress --system system/http.toml");
+}
+
+#[test]
+fn files_with_roles_varied_settings_and_rare_paths_keep_their_meaning() {
+    let release = release_named("e698f39e");
+    for (program, command, code, parts) in [
+        ("bank", "regress saved/roles.json", 1, ["not linearizable", "Read via gateway1"]),
+        ("bank", "run saved/named-roles.json", 0, ["PASS", "crash replica0, replica1"]),
+        ("odd_nodes", "run saved/rare-paths.json", 0, ["cache.size=1", "evict (1 time)"]),
+    ] {
+        assert_says(&CommandOutput::new(release.run_program(&example(program), command)), code, &parts);
+    }
+}
+
+#[test]
+fn a_saved_failure_of_a_flow_still_fails() {
+    if skip_without(&[TRACING, "python3"]) {
+        return;
+    }
+    let command = "regress saved/flow.json --system system/login.toml --env MODE=forgets-deletes";
+    let output = CommandOutput::new(release_named("e698f39e").run(command));
+    assert_says(&output, 1, &["check: notes", "deleted"]);
+}
+
+#[test]
+fn a_known_failure_is_still_accepted() {
+    let release = release_named("e698f39e");
+    let merged = CommandOutput::new(release.run("merge known-hunt-1 known-hunt-2 --out known --json")).json();
+    assert!(merged["verdict"] == "pass" && merged["known"][0]["runs"] == 4, "{merged}");
+
+    if skip_without(&[TRACING]) {
+        return;
+    }
+    let report =
+        CommandOutput::new(release.run("test --system system/known.toml --nemesis wipe --json")).json();
+    assert!(report["verdict"] == "pass" && report["known_runs"] == 1, "{report}");
 }
 
 #[test]

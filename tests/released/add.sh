@@ -2,7 +2,7 @@
 # Registers the checked-out state as a release: add.sh NAME. Needs python3. README.md says what it writes. It writes all or nothing.
 set -eEuo pipefail
 trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed; $1 is not registered" >&2' ERR
-[ $# = 1 ] && [[ $1 =~ ^[0-9A-Za-z_]+$ ]] || { echo "usage: tests/released/add.sh NAME, such as the commit" >&2; exit 64; }
+[[ $# = 1 && $1 =~ ^[0-9A-Za-z_]+$ ]] || { echo "usage: tests/released/add.sh NAME, such as the commit" >&2; exit 64; }
 cd "$(dirname "$0")/../.."
 release=tests/released/$1
 for part in files opened.tsv surface.txt api.rs; do
@@ -12,10 +12,10 @@ staged=$(mktemp -d) scratch=$(mktemp -d)
 trap 'rm -rf "$staged" "$scratch"' EXIT
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-cargo build --locked
+cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
-tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$staged"
-RELEASE=$staged cargo test --locked --package rumormill --test it released_surface
+tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"
+RELEASE=$staged cargo test --locked --test it released_surface
 python3 tests/released/api.py "$staged/api.rs"
 
 mkdir -p "$release"

@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
-# Writes a file of every kind with the program of a release: write.sh PROGRAM DISK_PROGRAM FOLDER. tests/released/add.sh calls it.
+# Writes a file of every kind with the program of a release: write.sh PROGRAM DISK_PROGRAM EXAMPLES FOLDER. tests/released/add.sh calls it.
 # DISK_PROGRAM is the program of `new --crate my-node --example consensus`, because no built-in protocol syncs.
+# EXAMPLES is the folder with the programs `bank` and `odd_nodes`, because no built-in protocol has roles or rare paths.
 # FOLDER/files stays as it is from then on. FOLDER/opened.tsv says what the release itself made of the files: a command, its exit code, and
 # the digest of the run. tests/it/released_files.rs gives the same commands to today's program.
+# shellcheck disable=SC2086 # Lists of options are split into words on purpose.
 set -eEuo pipefail
 trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed" >&2' ERR
 program=$(realpath "$1")
 disk_program=$(realpath "$2")
+examples=$(realpath "$3")
 udp_node=$(realpath "$(dirname "$0")/udp_node.py")
 store=$(realpath "$(dirname "$0")/store.py")
-system=$(realpath "$(dirname "$0")/../fixtures/every_key")
-files=$(realpath -m "$3")/files
+fixtures=$(realpath "$(dirname "$0")/../fixtures")
+files=$(realpath -m "$4")/files
 [ ! -e "$files" ] || { echo "$files exists: files of a release are written once" >&2; exit 1; }
 mkdir -p "$files" && cd "$files"
 # Some of these runs fail on purpose. Saved failures must not describe the environment of this shell.
@@ -111,7 +114,8 @@ save disk -w g-set --settle 1 $crashes
 save command -w command $crashes
 save stall -w unique-ids --concurrency 4 --rate 100 --nemesis stall
 # System files, their saved failures, and the shards of hunts.
-cp -r "$system" system
+cp -r "$fixtures/every_key" system
+cp "$fixtures/notes_server.py" "$fixtures/quick_json.py" .
 options+=([log]="--system system" [check]="--system system" [set]="--system system/set.toml" [transactions]="--system system/transactions.toml")
 save_of_system() { # NAME OPTION...
   rm -rf failures
@@ -124,6 +128,45 @@ save_of_system set
 save_of_system transactions
 options+=([http]="--system system/http.toml")
 save_of_system http --nemesis crash
+options+=([flow]="--system system/login.toml --env MODE=forgets-deletes")
+save_of_system flow --nemesis kill --nemesis-interval 0.5
+# Failures that hunts have saved: of a system, with anchors, and of Rust nodes with roles and with rare paths.
+save_of_hunt() { # NAME OPTION...
+  rm -rf failures
+  run hunt --seeds 0..200 --fail-fast --budget 1h "${@:2}"
+  mv failures/*.small.json "saved/$1.json"
+}
+options+=([system-anchors]="${options[http]}")
+save_of_hunt system-anchors --nemesis crash ${options[system-anchors]}
+program=$examples/bank save_of_hunt roles --set protocol.chain.local_reads=true
+program=$examples/odd_nodes save_of_hunt rare-paths -w echo -p cached-echo --node-count 1 --time-limit 1 \
+  --set 'protocol.cached-echo.cache={"size":{"@vary":[8,1]}}'
+cat > saved/named-roles.json << 'END'
+{
+  "format": 1, "name": "named-roles", "seed": 1, "nodes": 4,
+  "protocol": { "chain": {} }, "workload": { "bank": { "rate": 5.0, "time_limit": "1s" } }, "settle": "2s",
+  "faults": [
+    { "at": "100ms", "for": "100ms", "fault": { "crash": ["replica"] } },
+    { "at": "300ms", "for": "100ms", "fault": { "pause": ["gateway1"] } }
+  ]
+}
+END
+# Varied settings, and anchors of Rust nodes: the partition begins while the only message is in flight.
+cat > varied.json << 'END'
+{
+  "format": 1, "name": "varied", "seed": 1, "nodes": 2,
+  "protocol": { "gossip": { "fanout": { "@vary": [1, 2] }, "anti_entropy": { "@vary": ["200ms", null] }, "@rare_paths": "random" } },
+  "network": { "latency": "2ms" },
+  "workload": { "broadcast": { "time_limit": "200ms" } },
+  "operations": [{ "at": "100ms", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
+  "faults": [{ "at": "100.5ms", "for": "5ms", "fault": { "partition": [["n0"], ["n1"]] } }],
+  "settle": "1s"
+}
+END
+rm -rf failures
+run sweep varied.json --seeds 0..20 --fail-fast --jobs 1
+mv failures/varied-seed-*.json saved/anchors.json
+for name in anchors system-anchors; do grep -q '"step":' saved/$name.json; done
 # Each fault of connections and machines, and a trace with the packets of clients.
 cat > saved/faults.json << 'END'
 {
@@ -133,7 +176,7 @@ cat > saved/faults.json << 'END'
     { "at": "100ms", "for": "200ms", "fault": { "reset": { "nodes": ["n0"], "clients": true, "on": "send" } } },
     { "at": "300ms", "for": "200ms", "fault": { "split": { "nodes": ["n0"], "clients": true } } },
     { "at": "500ms", "for": "100ms", "fault": { "clock_step": { "nodes": ["n0"], "by": "-1s", "on": "both" } } },
-    { "at": "600ms", "for": "100ms", "fault": { "full_disk": { "nodes": ["n0"] } } },
+    { "at": "600ms", "for": "100ms", "fault": { "full_disk": { "nodes": ["n0"], "refuses_appends": true } } },
     { "at": "700ms", "for": "100ms", "fault": { "lookups": { "nodes": ["n0"], "error": "servfail" } } },
     { "at": "800ms", "for": "100ms", "fault": { "kill_child": { "nodes": ["n0"] } } },
     { "at": "900ms", "for": "100ms", "fault": { "one_client": { "nodes": ["n0"], "nth": 1 } } },
@@ -147,6 +190,7 @@ options+=([faults]="${options[http]}")
 run run saved/faults.json ${options[faults]} --trace packets.jsonl
 for part in 1 2; do
   run hunt --system system --seeds 0..6 --budget 20runs --shard $part/2 --out system-hunt-$part
+  run hunt --system system/known.toml --seeds 0..4 --shard $part/2 --out known-hunt-$part
   run hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1 --seeds 0..8 --shard $part/2 --out hunt-$part
   run hunt -w lin-kv --node-count 3 --seeds 0..4 --shard $part/2 --out passed-hunt-$part
 done
@@ -221,9 +265,10 @@ scratch=$(mktemp -d)
 cp -r . "$scratch/files" && cd "$scratch/files"
 for scenario in *.json; do open run "$scenario"; done
 open run saved/sockets.json $sockets
-for name in server disk command stall log check set transactions http faults; do open run saved/$name.json ${options[$name]}; done
+for name in server disk command stall log check set transactions http flow system-anchors faults; do open run saved/$name.json ${options[$name]}; done
+open run saved/anchors.json
 for file in system/*.toml; do open check "$file"; done
-for name in hunt system-hunt passed-hunt; do open merge $name-1 $name-2 --out $name; done
+for name in hunt system-hunt passed-hunt known-hunt; do open merge $name-1 $name-2 --out $name; done
 for name in graph matrix; do
   open run saved/$name.json
   open sweep $name.json --seeds 0..2 --out $name

@@ -43,6 +43,11 @@ mod api_1bba223e;
 #[cfg(target_os = "linux")]
 #[path = "../../../2b6c9e14/api.rs"]
 mod api_2b6c9e14;
+#[cfg(target_os = "linux")]
+#[path = "../../../e698f39e/api.rs"]
+mod api_e698f39e;
+#[path = "../../../e698f39e/without_path.rs"]
+mod without_path_e698f39e;
 mod node;
 mod own_workload;
 
