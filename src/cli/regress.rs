@@ -466,7 +466,7 @@ fn lacks_simulation(saved: &SavedProgram, given: &SavedProgram) -> bool {
 
 /// Says so if a failure has run without options that its bug may need.
 ///
-/// Versions before engine 8 passed such a file with a warning. Scripts rely on that, so their files still pass.
+/// Versions before engine 8 passed such a file with a warning. Scripts rely on that, so it still passes.
 fn explain_missing_options(loaded: &LoadedScenario<'_>) -> Option<String> {
     const FIRST_STRICT_ENGINE: u32 = 8;
     // Version 0.1.6 named its engine only next to a digest, but no earlier one wrote anchors.

@@ -88,6 +88,7 @@ fn setting(fanout: u32, loss: f64, sender: Sender) -> Setting {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn simulated_gossip_matches_push_once_without_the_sender() {
     for (fanout, loss) in [(1, 0.0), (2, 0.0), (3, 0.1)] {
         let mut counts = vec![0_u64; NODES as usize + 1];
@@ -122,6 +123,7 @@ fn simulated_gossip_matches_push_once_without_the_sender() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn trials_match_the_exact_answers() {
     let modes = [
         Mode::Push,

@@ -8,6 +8,9 @@ use rumormill::scenario::document::Document;
 /// The protocols that only stand for programs of the user.
 pub(crate) const PLACEHOLDERS: [&str; 2] = ["command", "requests"];
 
+/// The built-in scenarios that take many seconds without the optimiser.
+pub(crate) const LARGE_SCENARIOS: [&str; 3] = ["failure-detector", "mesh", "thousand-nodes"];
+
 /// Runs a scenario with the protocol named in it.
 pub(crate) fn run_named(scenario: &Scenario, document: &Document) -> Summary {
     let protocols = protocol::all();

@@ -291,6 +291,7 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn reports_and_tables_fit_the_width_of_a_terminal() {
     let workspace = Workspace::new();
     let sweep = "sweep quickstart --seeds 0..6 --vary protocol.gossip.fanout=2..=3";

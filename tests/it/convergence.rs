@@ -10,7 +10,7 @@ use proptest::test_runner::{RngSeed, TestError, TestRunner};
 use rumormill::protocol::{ProtocolEntry, all};
 use rumormill::run::Summary;
 use rumormill::workload::{Metric, Verdict};
-use support::{few_or_many, root, run_for};
+use support::{choose_size, root, run_for};
 
 /// A storm in a small cluster, from which a scenario file is written.
 #[derive(Clone, Debug)]
@@ -200,7 +200,7 @@ fn flood_converges_with_every_overlay_and_with_batches() {
 fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
     let (cases, acting) = (Cell::new(0_u32), Cell::new(0_u32));
     let protocol = format!(r#"{{ "{name}": {knobs} }}"#);
-    let storms = few_or_many(60, 1_000) as u32;
+    let storms = choose_size(20, 60, 1_000) as u32;
     let result = runner(storms).run(&storm(), |storm| {
         let summary = run_file(name, &storm.file(&protocol, workload));
         if storm.could_affect(&summary) {

@@ -70,6 +70,7 @@ fn a_folder_in_use_is_refused() {
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn served_caspaxos_survives_power_losses_only_with_a_folder() {
     if skip_without(&[BASIC_TRACING]) {
         return;

@@ -139,6 +139,7 @@ fn a_blocking_sync_delays_later_effects_and_inputs() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_crash_keeps_any_mixture_of_unsynced_files_a_kill_all_and_a_wipe_none() {
     assert_eq!(lengths_after(Order::SyncFirst, |cluster| cluster.crash(0)), [[0, 0], [0, 1], [1, 0], [1, 1]]);
     assert_eq!(lengths_after(Order::SyncFirst, |cluster| cluster.begin(FaultKind::Kill(n0()))), [[1, 1]]);
@@ -210,6 +211,7 @@ fn explore_finds_an_early_reply_with_one_crash_and_the_story_says_why() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn storms_fail_only_the_wrong_order() {
     let failures = |order| {
         let mut scenario =

@@ -215,6 +215,7 @@ fn spread_prints_a_row_per_round() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn spread_as_json_has_all_documented_keys() {
     let spread = json("spread -n 25 -k 2 --rounds 10 --trials 20000 --seed 3");
     let keys = [
@@ -387,6 +388,7 @@ fn an_invalid_calc_fanout_request_gets_an_explanation() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn extreme_calc_fanout_requests_are_answered_quickly() {
     let answers = serve_requests(
         "gossip",

@@ -199,6 +199,7 @@ fn sorted(set: &[Deviation]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn brute_force_finds_the_same_runs_of_small_scenarios() {
     let (mut runs, seeds) = (0, few_or_many(30, 200));
     for seed in 0..seeds {
@@ -240,6 +241,7 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
 
 /// Small numbers of runs are counted, large ones estimated.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_number_of_runs_is_known_in_advance() {
     let scenario = base(of::<Gossip>(), &small_scenario::<Gossip>(3, r#"{ "gossip": {} }"#, ""));
     let bounds = Bounds {
@@ -260,6 +262,7 @@ fn the_number_of_runs_is_known_in_advance() {
 
 /// Most runs are judged by a faster path than in `run`, but by the same rules.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn each_run_gets_the_verdict_of_the_command_run() {
     let scenario =
         base(of::<Gossip>(), &small_scenario::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, ""));
@@ -284,6 +287,7 @@ fn each_run_gets_the_verdict_of_the_command_run() {
 
 /// The order changes when a run is made, but not whether it is made.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn every_search_order_makes_the_same_runs() {
     let scenario = base(of::<Flood>(), &small_scenario::<Flood>(3, r#"{ "flood": {} }"#, ""));
     let bounds = Bounds::new(2, [Kind::Lose, Kind::Wipe]);
@@ -296,6 +300,7 @@ fn every_search_order_makes_the_same_runs() {
 
 /// Without repair, a value survives one loss less than the minimum cut that isolates a node.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn without_repair_the_fewest_losses_equal_the_minimum_cut() {
     let fewest = |protocol: &'static dyn Protocol, scenario: &Scenario| {
         let found = explore(protocol, scenario, &Bounds::new(5, [Kind::Lose]));

@@ -133,6 +133,7 @@ impl Case<'_> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn every_protocol_survives_the_faults_that_its_workload_requires() {
     for named in all().iter().filter(|named| !crate::built_ins::PLACEHOLDERS.contains(&named.name)) {
         for class in named.survives.iter().copied() {

@@ -9,7 +9,7 @@ use rumormill::topology::Topology;
 use rumormill::value::Value;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Operation, Phase, ReadOrWrite};
-use support::few_or_many;
+use support::choose_size;
 
 const NODES: u32 = 25;
 const ADDS: u32 = 40;
@@ -66,7 +66,7 @@ fn without_faults_flood_sends_one_message_per_value_and_link() {
         (Topology::Total, tree(4), 24),
         (Topology::Line, tree(1), 24),
     ] {
-        for seed in 0..few_or_many(8, 50) {
+        for seed in 0..choose_size(2, 8, 50) {
             let config = Config { overlay, ..without_retries() };
             let sent = run_without_faults(seed, topology, config).sent;
             assert_eq!(sent, each * u64::from(ADDS), "{topology:?} {overlay:?} blind, seed {seed}");

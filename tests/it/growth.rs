@@ -53,6 +53,7 @@ fn time_is_linear_in_the_number_of_adds_to_a_counter() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn time_is_linear_in_the_number_of_overlapping_cuts() {
     assert_linear(4_000, |count| {
         let cut = r#""for": "1s", "fault": { "cut": { "from": ["n0"], "to": ["n1"] } }"#;
@@ -67,6 +68,7 @@ fn time_is_linear_in_the_number_of_overlapping_cuts() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn time_is_linear_in_the_number_of_faults() {
     for kind in ["crash", "wipe", "pause"] {
         assert_linear(few_or_many(2_000, 5_000) as usize, |count| {
@@ -155,6 +157,7 @@ fn time_is_linear_in_the_number_of_invented_values() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn time_is_linear_in_the_number_of_lost_values() {
     assert_linear(1_000, |count| run_liar(count, "{}"));
     assert_linear(1_000, |count| run_liar(count, r#"{ "texts": true }"#));

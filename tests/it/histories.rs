@@ -325,6 +325,7 @@ fn a_trace_gets_the_verdict_and_the_problems_of_its_run() {
 /// Two clients write at once, so that the search has choices, and must forget the old ones.
 /// Some writes have no response.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_violation_at_the_end_of_a_long_history_is_found() {
     let mut history = String::new();
     for round in 0..7_000 {

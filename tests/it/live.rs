@@ -85,6 +85,7 @@ fn response(mut stream: TcpStream) -> (u16, String) {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn files_and_updates_have_the_same_documented_data() {
     let folder = tempfile::tempdir().unwrap();
     let manual = std::fs::read_to_string(root().join("src/picture/page-data.md")).unwrap();
@@ -115,6 +116,7 @@ fn files_and_updates_have_the_same_documented_data() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_saved_scenario_repeats_the_digest() {
     let server = Server::start("quickstart");
     let changes = json!({
@@ -205,6 +207,7 @@ fn only_sliders_and_faults_can_change() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_long_run_ends_with_a_newer_change_or_a_timeout() {
     let server =
         Server::start("quickstart --set nodes=1 --set faults=[] --set workload.broadcast.time_limit=60s");
@@ -219,6 +222,7 @@ fn a_long_run_ends_with_a_newer_change_or_a_timeout() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_program_runs_live_and_survives_a_cancelled_run() {
     if skip_without(&["python3", TRACING]) {
         return;

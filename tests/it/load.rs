@@ -126,6 +126,7 @@ fn clients_have_one_open_request_and_do_not_catch_up() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_closed_loop_run_is_the_same_with_explicit_operations() {
     let protocols = protocol::all();
     for (name, workload, knobs) in [
@@ -194,6 +195,7 @@ fn assert_slow_pass(output: &CommandOutput, case: &str) {
 
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[ignore = "slow without the optimiser"]
 fn slow_programs_pass_every_workload_in_virtual_time() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

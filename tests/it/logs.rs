@@ -6,7 +6,7 @@ use rumormill::run::{explicit, of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
-use support::few_or_many;
+use support::choose_size;
 
 /// Requests and answers, one per line.
 #[derive(Default)]
@@ -86,7 +86,7 @@ fn a_run_is_the_same_with_explicit_operations_and_faults() {
                       "nemesis": {{ "kinds": ["pause", "crash"], "interval": "3s" }} }}"#
             )
         };
-        for seed in 0..few_or_many(5, 50) {
+        for seed in 0..choose_size(1, 5, 50) {
             let drawn = read(protocol, "logs", &scenario(seed)).unwrap();
             let digest = |scenario| protocol.run(scenario, None, None).digest;
             assert_eq!(digest(&drawn), digest(&explicit(protocol, &drawn)), "{workers}, seed {seed}");

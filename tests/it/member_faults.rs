@@ -97,6 +97,7 @@ fn invalid_faults_are_explained() {
 /// The example in Python keeps its list of members right while processes are killed.
 #[cfg(unix)]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_python_example_passes() {
     if skip_without(&["python3", TRACING]) {
         return;

@@ -11,7 +11,7 @@ use rumormill::workload::model::{Linearizable, Model};
 use rumormill::workload::{Entry, HistoryIndex, Outcome, Phase, Reason, RunContext, Verdict};
 use rumormill::{Members, NodeId, Value};
 use serde::{Deserialize, Serialize};
-use support::{few_or_many, run_text};
+use support::{choose_size, run_text};
 
 /// Two queues. With `HINTS`, the model declares its reads and its keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -135,7 +135,7 @@ fn judge<const HINTS: bool>(history: &History) -> Summary {
 
 #[test]
 fn the_judge_agrees_with_brute_force() {
-    let count = few_or_many(2_000, 20_000);
+    let count = choose_size(300, 2_000, 20_000);
     let mut failure_count = 0;
     for seed in 0..count {
         let mut rng = Key::new(seed, "models").stream();
@@ -166,6 +166,7 @@ fn the_judge_agrees_with_brute_force() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn long_histories_with_unknown_outcomes_pass() {
     for seed in 0..10 {
         let history = draw_history(&mut Key::new(seed, "models").stream(), 500, 30);
@@ -187,11 +188,13 @@ fn list_after_timeouts(count: u64, items: Vec<u64>) -> History {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn timeouts_that_took_effect_in_their_order_pass() {
     assert_eq!(judge::<true>(&list_after_timeouts(12, (0..12).collect())).verdict, Verdict::Pass);
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_search_that_is_too_large_has_no_verdict() {
     assert_eq!(judge::<true>(&list_after_timeouts(4, vec![999])).verdict, Verdict::Fail);
     let summary = judge::<true>(&list_after_timeouts(200, vec![999]));

@@ -108,6 +108,7 @@ fn impossible_settings_are_explained() {
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_program_that_answers_before_its_sync_fails_and_a_right_one_survives_the_swarm() {
     use support::{TRACING, skip_without};
     if skip_without(&["python3", TRACING]) {

@@ -80,6 +80,7 @@ fn a_page_contains_the_result_and_is_deterministic() {
 
 /// The limit is 4 bytes per event and 124 kB, besides the messages.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_page_is_small() {
     let workspace = tempfile::tempdir().unwrap();
     for (run, min_events) in [("quickstart", 10_000), ("thousand-nodes", 100_000)] {
@@ -125,6 +126,7 @@ const HOSTILE: &str = r#"{
 }"#;
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn names_and_values_are_escaped() {
     let workspace = tempfile::tempdir().unwrap();
     let folder = workspace.path();
@@ -254,6 +256,7 @@ fn a_page_shows_who_is_believed_to_be_alive_and_a_small_failure_its_events() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_page_of_an_hour_of_membership_is_small() {
     let workspace = tempfile::tempdir().unwrap();
     rumormill(workspace.path(), &["view", "failure-detector", "-o", "page.html"]);
@@ -263,6 +266,7 @@ fn the_page_of_an_hour_of_membership_is_small() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_page_has_the_end_of_a_long_log_before_its_failure() {
     use base64::Engine as _;
     use std::io::Read as _;

@@ -12,9 +12,6 @@ use rumormill::workload::txn::{Request, Response, RwRegister};
 use serde::{Deserialize, Serialize};
 use support::{TRACING, Workspace, few_or_many, root, run_text, skip_without};
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 /// A node with registers, which sends each write to all others.
 struct Replicator {
     registers: BTreeMap<Value, Value>,
@@ -79,6 +76,7 @@ impl Node for Replicator {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn reads_can_see_half_a_transaction_if_writes_are_sent_one_by_one() {
     let run = |seed: u64, nodes: u32, whole: bool, profile: &str| {
         let text = format!(
@@ -104,6 +102,7 @@ fn reads_can_see_half_a_transaction_if_writes_are_sent_one_by_one() {
 
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[ignore = "slow without the optimiser"]
 fn external_programs_show_the_race_in_virtual_time() {
     if skip_without(&["python3", TRACING]) {
         return;

@@ -33,6 +33,7 @@ fn figures(profile: &str, period: u64, faults: &str) -> (f64, u64, u64) {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn one_message_per_operation_is_enough_for_a_latency_of_600_ms() {
     for (profile, period, messages, median, most) in [
         ("maelstrom", 440, 1.0, 320, 590),

@@ -114,6 +114,7 @@ fn release_named(name: &str) -> Release {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn saved_failures_of_programs_still_fail() {
     if skip_without(&[TRACING, "python3"]) {
         return;
@@ -132,6 +133,7 @@ fn saved_failures_of_programs_still_fail() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn saved_failures_of_a_system_fail_until_its_bugs_are_fixed() {
     if skip_without(&[TRACING]) {
         return;

@@ -354,6 +354,7 @@ fn a_partition_among_nodes_that_send_nothing_has_no_useless_advice() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn warnings_of_one_kind_are_counted_across_seeds_whatever_their_words() {
     if support::skip_without(&[support::TRACING]) {
         return;

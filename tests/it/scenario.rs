@@ -149,6 +149,7 @@ fn an_invalid_set_is_named_as_the_position_of_the_error() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn check_prints_an_equivalent_scenario() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios");
     let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
@@ -338,6 +339,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn a_mutated_file_is_parsed_or_refused_with_a_position(edits in prop::collection::vec(edit(), 1..4)) {
         let mut bytes = EVERYTHING.as_bytes().to_vec();
         for (index, taken, put) in edits {

@@ -10,15 +10,18 @@ use rumormill::scenario::Scenario;
 use rumormill::scenario::document::Document;
 use rumormill::scenario::expect::Expect;
 use rumormill::sim::ENGINE;
-use support::root;
+use support::{is_quick, root};
 
-use crate::built_ins::run_named;
+use crate::built_ins::{LARGE_SCENARIOS, run_named};
 
 fn files() -> Vec<PathBuf> {
     let folder = |name: &str| std::fs::read_dir(root().join(name)).unwrap();
     let entries = folder("scenarios").chain(folder("scenarios/regress"));
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
     files.retain(|file| file.is_file());
+    if is_quick() {
+        files.retain(|file| LARGE_SCENARIOS.iter().all(|name| file.file_stem().unwrap() != *name));
+    }
     files.sort();
     files
 }

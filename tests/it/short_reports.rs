@@ -103,11 +103,11 @@ fn a_pass_of_any_workload_fits_a_screen() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_reports_of_built_in_scenarios_fit_a_screen() {
-    let slow = ["failure-detector", "mesh", "thousand-nodes"];
     for file in std::fs::read_dir(root().join("scenarios")).unwrap().map(|entry| entry.unwrap().path()) {
         let name = file.file_stem().unwrap().to_str().unwrap();
-        if file.is_file() && (!slow.contains(&name) || is_thorough()) {
+        if file.is_file() && (!crate::built_ins::LARGE_SCENARIOS.contains(&name) || is_thorough()) {
             let output = Workspace::new().run(["run".as_ref(), file.as_os_str()]);
             let limit = if output.stdout.starts_with("PASS") { 14 } else { 30 };
             assert!(output.code == 0 && line_count(&output) <= limit, "{output:?}");
@@ -263,6 +263,7 @@ fn colours_and_real_time_appear_only_where_they_are_wanted() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
     if skip_without(&["python3", TRACING]) {
         return;

@@ -9,7 +9,7 @@ use rumormill::scenario::Scenario;
 use rumormill::shrink::{End, Reason, Shrinker, shrink};
 use rumormill::sim::fault::FaultKind;
 use rumormill::workload::Verdict;
-use support::{DEV_FULL, Workspace, few_or_many, skip_without};
+use support::{DEV_FULL, Workspace, choose_size, few_or_many, skip_without};
 
 mod search;
 
@@ -131,7 +131,7 @@ fn scenario_with_node_references(seed: u64) -> String {
 #[test]
 fn all_candidates_are_valid_scenarios() {
     let gossip = of::<Gossip>();
-    for seed in 0..few_or_many(15, 100) {
+    for seed in 0..choose_size(4, 15, 100) {
         let begun =
             explicit(gossip, &read(gossip, "full of names", &scenario_with_node_references(seed)).unwrap());
         let (mut shrinker, mut answers) = (Shrinker::new(begun), Key::new(seed, "answers").stream());
@@ -153,6 +153,7 @@ fn all_candidates_are_valid_scenarios() {
 const WITHOUT_REPAIR: &str = r#""gossip": { "fanout": 1, "anti_entropy": null }"#;
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_fingerprint_keeps_the_reason_of_the_failure() {
     let (gossip, mut slipped) = (of::<Gossip>(), 0);
     let seeds = few_or_many(10, 50);

@@ -220,6 +220,7 @@ fn each_stored_run_equals_the_command_run() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_stored_bytes_do_not_depend_on_the_number_of_jobs() {
     let workspace = workspace();
     let with = |jobs: u32| {

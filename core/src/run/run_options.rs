@@ -11,6 +11,7 @@ use crate::watch::log_sink::LogSink;
 ///
 /// Commands and searches set more than these fields, so a protocol that wraps another passes on the whole.
 #[derive(Default)]
+#[non_exhaustive]
 pub struct RunOptions<'a> {
     /// From its time on, random decisions use another seed.
     pub reseed: Option<Reseed>,

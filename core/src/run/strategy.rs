@@ -436,7 +436,7 @@ mod tests {
     #[test]
     fn a_saved_failure_of_a_released_version_is_drawn_again() {
         const FILE: &str =
-            concat!(env!("CARGO_MANIFEST_DIR"), "/../released/4655519/files/node.proptest-regressions");
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/released/4655519/files/node.proptest-regressions");
         let saved = std::fs::read_to_string(FILE).unwrap();
         let failure_persistence = Some(Box::new(FileFailurePersistence::Direct(FILE)) as Box<_>);
         let config = ProptestConfig { cases: 1, source_file: Some("x"), failure_persistence, ..config() };

@@ -115,7 +115,7 @@ fn format_failure(
 }
 
 /// Returns a document as the file of a run that has just been made.
-/// That of a program names the engine even without a digest, because `regress` treats older files differently.
+/// That of a program names the engine even without a digest, so that `regress` can tell it from older files.
 pub(crate) fn format_new_file(mut document: Document, program: Option<&SavedProgram>) -> String {
     let expect: Expect = document.get("expect").and_then(Result::ok).unwrap_or_default();
     if program.is_some() && expect.engine != Some(ENGINE) {

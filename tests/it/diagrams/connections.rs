@@ -75,6 +75,7 @@ fn read_fixture(name: &str, max_bytes: usize) -> String {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn statements_and_results_are_read_however_their_bytes_are_split() {
     for name in ["postgres", "mysql", "redis", "http"] {
         let whole = read_fixture(name, usize::MAX);

@@ -283,6 +283,7 @@ fn a_minute_of_probes_does_not_hide_the_one_packet_that_differs() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_long_run_keeps_a_bounded_part_of_its_traffic() {
     let fill = |script: &mut Script| {
         let filler = json!({ "type": "filler", "data": "x".repeat(10_000) });

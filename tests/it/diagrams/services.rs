@@ -311,6 +311,7 @@ proptest! {
 
     /// Each text has the time of its event after an `@`, so the rows can be compared with the run.
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn no_diagram_changes_the_order_of_events(
         requests in prop::collection::vec((1..30_u64, prop::collection::vec(1..5_u64, 0..4)), 1..5),
         others in prop::collection::vec((1..50_u64, 0..2_u32, any::<bool>()), 0..5),

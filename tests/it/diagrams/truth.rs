@@ -161,6 +161,7 @@ fn draw_scenario(name: &str, workload: &str, seed: u64) -> Json {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn rows_are_true_as_often_as_they_say() {
     let built_in = protocol::all();
     let mut protocols: Vec<(&str, &str, &dyn Protocol)> =

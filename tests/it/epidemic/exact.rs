@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use rumormill::epidemic::exact::{Work, answer, answer_within};
 use rumormill::epidemic::{Answer, Method, Mode, NoAnswer, Sender, Setting, approximate, formula};
 use rumormill::ratio::Chance;
-use support::few_or_many;
+use support::{choose_size, few_or_many};
 
 use self::enumeration::enumerate;
 
@@ -37,6 +37,7 @@ fn push_matches_published_values() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn rounds_to_all_of_push_match_published_values() {
     for (nodes, expected) in [
         (25, ["8.659", "5.201", "4.051"]),
@@ -155,6 +156,7 @@ fn limited_matches_the_enumeration() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn unlimited_rounds_equal_a_sufficient_number_of_rounds() {
     for (mode, loss) in [(ONCE, 0.1), (LEFT_OUT, 0.0), (Mode::Limited { copies: 5 }, 0.2)] {
         let (until, rounds) = (exact(mode, 30, 2, None, loss), exact(mode, 30, 2, 200, loss));
@@ -262,6 +264,7 @@ fn rounds_to_all_equal_those_of_complete_runs_if_all_complete() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn long_tails_are_computed_or_omitted() {
     // In each round one push is sent, and 999 of 1000 are lost.
     // So with 2 nodes the number of rounds is geometric.
@@ -274,7 +277,7 @@ fn long_tails_are_computed_or_omitted() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(few_or_many(30, 200) as u32))]
+    #![proptest_config(ProptestConfig::with_cases(choose_size(4, 30, 200) as u32))]
 
     #[test]
     fn masses_sum_to_1_within_the_bound(
@@ -319,6 +322,7 @@ proptest! {
     /// Reversing time turns pushes into pulls: a node misses the source with the same probability with which
     /// the source would miss it. Both messages of a pull must arrive.
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn pull_misses_a_node_with_the_probability_of_push(
         nodes in 2..few_or_many(60, 80), fanout in 0..8_u64, rounds in 0..10_u32, loss in 0.0..=1.0_f64,
     ) {

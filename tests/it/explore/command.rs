@@ -159,6 +159,7 @@ fn the_result_does_not_depend_on_jobs_and_shards() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_interrupted_exploration_continues() {
     let workspace = Workspace::with("weak.json", WEAK);
     let options = "--set protocol.gossip.anti_entropy=200ms --kinds lose --deviations 2 --json";

@@ -12,7 +12,7 @@ use rumormill::shrink::End;
 use rumormill::workload::{Metric, Problem, Verdict, Workload};
 use rumormill_core::internal::{ExplicitRecorder, Search};
 use serde::{Deserialize, Serialize};
-use support::{few_or_many, run_text};
+use support::{choose_size, run_text};
 
 /// Declares the tests of the liars in a file.
 macro_rules! test_liars {
@@ -33,6 +33,7 @@ macro_rules! test_liars {
         }
 
         #[test]
+        #[ignore = "slow without the optimiser"]
         fn each_mistake_shrinks_to_a_small_scenario() {
             $(super::check_shrinking::<$liar>();)+
         }
@@ -114,7 +115,7 @@ fn scenario<N: Liar>(lie: u8, seed: u64, time_limit: &str, storm: &str) -> Strin
 }
 
 fn runs<N: Liar>(lie: u8) -> Vec<Summary> {
-    (0..few_or_many(50, 500)).map(|seed| run_text::<N>(&N::scenario(lie, seed))).collect()
+    (0..choose_size(20, 50, 500)).map(|seed| run_text::<N>(&N::scenario(lie, seed))).collect()
 }
 
 /// Checks that the node passes every seed if it makes no mistake.

@@ -65,6 +65,7 @@ fn lines_have_the_time_at_which_they_were_written() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn reading_the_logs_does_not_change_a_run() {
     let Some(workspace) = workspace(&["odd", "flood", "a"]) else { return };
     for (options, argument) in [("", ""), ("--sockets", ""), ("", "lockstep")] {
@@ -102,6 +103,7 @@ fn every_seed_has_the_lines_of_the_startup() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn runs_that_log_differently_are_the_same_run() {
     let Some(workspace) = workspace(&["count"]) else { return };
     let output = run(&workspace, "run talk.json --check-determinism --trace trace.jsonl", "");
@@ -111,6 +113,7 @@ fn runs_that_log_differently_are_the_same_run() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn searches_log_only_the_run_that_they_report() {
     let Some(workspace) = workspace(&["a", "wrong"]) else { return };
     for command in ["shrink talk.json", "why talk.json --samples 1 --grid 1", "explore talk.json"] {

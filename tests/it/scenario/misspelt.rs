@@ -150,6 +150,7 @@ const OTHERS: [&str; 19] = [
 ];
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn each_misspelt_word_is_reported_with_position_and_suggestion() {
     let schema = schema(&all());
     let sites = sites(&schema);

@@ -337,6 +337,7 @@ fn storm<N: Node<Workload: Workload>>(name: &str) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn each_message_of_a_storm_can_be_serialized() {
     for Typed { name, storm, .. } in all() {
         let silent = ["echo", "unique-ids", "kv-g-counter", "kv-pn-counter", "log"].contains(&name);

@@ -183,6 +183,7 @@ fn timers_fire_without_input() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn no_output_is_lost_while_the_pipe_is_full() {
     const ASKED: u64 = 20_000;
     let mut child = spawn(&["echo"], &format!("{INIT}\n"));

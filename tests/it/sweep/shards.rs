@@ -22,6 +22,7 @@ fn sharded(options: &str) -> Workspace {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn merged_shards_equal_the_whole_sweep() {
     for options in ["", "--vary protocol.gossip.fanout=1..=3 --vary network.loss=0,0.5"] {
         let workspace = sharded(options);

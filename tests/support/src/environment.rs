@@ -73,9 +73,9 @@ pub fn search_path() -> &'static OsString {
         if python.starts_with(&folder) {
             return inherited;
         }
-        let link = folder.join("python3");
         #[cfg(unix)]
         {
+            let link = folder.join("python3");
             if std::fs::read_link(&link).is_ok_and(|old| old != python) {
                 _ = std::fs::remove_file(&link);
             }

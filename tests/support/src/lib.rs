@@ -27,5 +27,5 @@ pub use needs::{
     TRACING, WITHOUT_NETWORK, WITHOUT_PROC, skip_without,
 };
 pub use paths::{built_program, example, program, root};
-pub use size::{few_or_many, is_thorough};
+pub use size::{choose_size, few_or_many, is_quick, is_thorough};
 pub use workspace::Workspace;

@@ -14,7 +14,7 @@ pub(super) struct WaitClock {
 }
 
 impl WaitClock {
-    /// Returns the part that counts of the `real_time` since the last call. Without `/proc`, all of it counts.
+    /// Returns the part that counts of the `real_time` since the last call. Without `/proc`, all does.
     pub(super) fn advance(&mut self, real_time: Duration) -> Duration {
         ProcessUsage::measure().map_or(real_time, |usage| self.advance_with(real_time, usage))
     }
