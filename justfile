@@ -25,7 +25,7 @@ thorough *NAMES:
 
 # update snapshots, pinned digests and seeds, the schema and the glossary, and show what changed
 bless:
-    export UPDATE_EXPECT=1; cargo test -p gate; cargo test --no-fail-fast; cargo test --profile long --test long -- --skip examples::; git diff --stat
+    export UPDATE_EXPECT=1; cargo test -p gate; cargo test --lib; cargo test --profile long --test it -- --include-ignored; cargo test --profile long --test long -- --skip examples::; git diff --stat
 
 # run a scenario
 run SCENARIO:

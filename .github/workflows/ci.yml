@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [main, wide]
+        job: [main, traced, wide]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:

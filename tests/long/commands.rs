@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use support::{CommandOutput, Workspace, fixed_command, program, root};
+use support::{CommandOutput, Workspace, fixed_command, root};
 
 /// Runs a command, and returns its stdout.
 #[track_caller]
@@ -13,10 +13,10 @@ pub(crate) fn run_checked(command: &mut Command) -> String {
     output.stdout
 }
 
-/// Returns a command that runs in the root of the repository. `$RUMORMILL` is the path of the program.
+/// Returns a command that runs in the root of the repository.
 pub(crate) fn in_repository(name: impl AsRef<Path>) -> Command {
     let mut command = fixed_command(name.as_ref());
-    command.current_dir(root()).env("RUMORMILL", program());
+    command.current_dir(root());
     command
 }
 

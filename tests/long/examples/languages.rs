@@ -1,15 +1,19 @@
 //! Unchanged programs in each language, and the example nodes, in virtual time.
 
-use support::{TRACING, root, skip_without};
+use std::process::Command;
 
-use crate::commands::{assert_test_passes, in_repository, run_checked};
+use support::{TRACING, program, root, search_path, skip_without};
+
+use crate::commands::{assert_test_passes, run_checked};
 
 /// Asserts that a node of tests/fixtures/unchanged/try.sh has one digest in several runs.
 fn assert_repeats(node: &str, runs: u32, tools: &[&str]) {
     if skip_without(&[&["bash", TRACING], tools].concat()) {
         return;
     }
-    let mut script = in_repository(root().join("tests/fixtures/unchanged/try.sh"));
+    // The script keeps the user's variables, which may say where Cargo and Go get packages.
+    let mut script = Command::new(root().join("tests/fixtures/unchanged/try.sh"));
+    script.env("PATH", search_path()).env("RUMORMILL", program()).env("RUMORMILL_TEST_MODE", "1");
     // The limit is in real time, so it is left to the test runner.
     run_checked(script.env("RUNS", runs.to_string()).env("LIMIT", "0").args(["0", node]));
 }

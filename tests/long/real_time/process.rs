@@ -5,7 +5,6 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::process::Stdio;
-use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use indexmap::IndexMap;
@@ -107,32 +106,20 @@ fn each_mistake_is_reported_with_node_line_and_advice() {
         ("refuses", "answers init with {"),
         ("late", "ms, but clients time out after 500ms: {"),
     ];
-    let check = |mistake: &str, expected: &str, output: &CommandOutput| {
-        let named =
-            output.items("  - at ").iter().any(|line| line.contains(" s, n") && line.contains(expected));
-        assert!(mistake == "mute" || !output.contains("did not answer init"), "{mistake}: {output:?}");
-        assert!(
-            output.code == 1 && named && output.stderr.is_empty(),
-            "{mistake} says `{expected}`: {output:?}"
-        );
-        assert!(!output.stdout.contains('\x1b'), "{mistake}: control characters are escaped");
-        assert!(output.stdout.len() < 10_000, "{mistake}: what nodes say is cut short");
-    };
     // They mostly wait, so all run in parallel.
     std::thread::scope(|scope| {
         mistakes.into_iter().for_each(|(mistake, expected)| {
-            _ = scope.spawn(move || check(mistake, expected, &run_faulty(mistake, &[])))
+            _ = scope.spawn(move || assert_reported(mistake, expected, &run_faulty(mistake, &[])))
         });
     });
-    check("floods", "floods: printed more than 20000 lines in one second", run_flooding());
 }
 
-/// Runs a node that floods the runner, once for all tests.
-/// A busy machine may take seconds to handle it, so two at once would be too much.
-fn run_flooding() -> &'static CommandOutput {
-    static OUTPUT: OnceLock<CommandOutput> = OnceLock::new();
-    let test = ["--time-limit", "5", "--settle", "0", "--timeout", "0.5", "--latency", "100"];
-    OUTPUT.get_or_init(|| run_faulty_with("floods", &test))
+fn assert_reported(mistake: &str, expected: &str, output: &CommandOutput) {
+    let named = output.items("  - at ").iter().any(|line| line.contains(" s, n") && line.contains(expected));
+    assert!(mistake == "mute" || !output.contains("did not answer init"), "{mistake}: {output:?}");
+    assert!(output.code == 1 && named && output.stderr.is_empty(), "{mistake} says `{expected}`: {output:?}");
+    assert!(!output.stdout.contains('\x1b'), "{mistake}: control characters are escaped");
+    assert!(output.stdout.len() < 10_000, "{mistake}: what nodes say is cut short");
 }
 
 #[test]
@@ -196,8 +183,12 @@ fn large_output_of_nodes_does_not_fill_the_memory() {
 }
 
 #[test]
-fn late_replies_from_flooded_nodes_are_tolerated() {
-    let complaints = run_flooding().items("  - at ");
+fn a_flood_is_reported_and_late_replies_from_flooded_nodes_are_tolerated() {
+    let test = ["--time-limit", "5", "--settle", "0", "--timeout", "0.5", "--latency", "100"];
+    let output = run_faulty_with("floods", &test);
+    assert_reported("floods", "floods: printed more than 20000 lines in one second", &output);
+
+    let complaints = output.items("  - at ");
     // On a busy machine any node may be late.
     let others: Vec<_> = complaints.iter().filter(|it| !it.contains("clients time out after ")).collect();
     assert!(matches!(&others[..], [only] if only.contains(" s, n0 floods")), "{complaints:?}");

@@ -55,7 +55,7 @@ fn a_correct_service_passes_with_all_steps_tried() {
     let Some(workspace) = planted("service") else { return };
     assert_a_seed_says(
         &workspace,
-        0,
+        expect!["0"],
         &format!("{SERVICE} --nemesis pause"),
         0,
         &["add: all 7 steps with pauses", "read: all 4 steps with pauses"],
@@ -148,7 +148,7 @@ fn a_fault_without_effect_does_not_count_for_its_step() {
     let Some(workspace) = system(":", clients) else { return };
     assert_a_seed_says(
         &workspace,
-        0,
+        expect!["0"],
         "--nemesis pause,kill",
         0,
         &["put: 0 of 1 step with pauses; 1 of 1 step with kills"],
@@ -159,15 +159,15 @@ fn a_fault_without_effect_does_not_count_for_its_step() {
 fn restarts_and_actions_are_interrupted_at_their_steps() {
     let check = "test -e half && echo torn";
     let work = "sync; : >half; sync; rm half; sync";
-    for (server, action, kinds) in
-        [(format!("{check}; {work}"), ":", "kill"), (check.to_owned(), work, "kill,action")]
-    {
+    for (server, action, kinds, seed) in [
+        (format!("{check}; {work}"), ":", "kill", expect!["2"]),
+        (check.to_owned(), work, "kill,action", expect!["3"]),
+    ] {
         let Some(workspace) = system(&server, &format!("logs.never = ['torn']\nactions.tidy = '{action}'"))
         else {
             return;
         };
-        let (_, result) =
-            hunt_with(&workspace, "restarts", expect!["4"], &format!("--nemesis {kinds} --budget 0s"));
+        let (_, result) = hunt_with(&workspace, "restarts", seed, &format!("--nemesis {kinds} --budget 0s"));
         assert!(result["failures"][0]["message"].as_str().unwrap().contains("torn"), "{result}");
     }
 }
@@ -189,8 +189,7 @@ fn an_interrupted_action_runs_again_on_the_same_node_and_a_restart_follows() {
 fn an_acknowledgement_without_a_sync_is_followed_by_a_power_loss() {
     for (name, bug, seed) in [("service", "no-sync", 1), ("raft", "follower-no-sync", 11)] {
         let Some(workspace) = planted(name) else { return };
-        // Cargo sets this path. The loader's calls along it depend on the processor, and stalls count calls.
-        let run = |command: &str| workspace.shell(&format!("unset LD_LIBRARY_PATH; {command}"));
+        let run = |command: &str| workspace.shell(command);
         let hunt = format!(
             "\"$RUMORMILL\" hunt --system {name}.toml --seed {seed} --start-date 2030-01-01 --budget 0s"
         );

@@ -1,9 +1,11 @@
 //! What counts as a step, and what a saved failure remembers of its steps.
 
+use expect_test::expect;
 use serde_json::Value;
 use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 use crate::planted::planted;
+use crate::seed_search::find_seed;
 
 const FIRST_RUN: &str = "hunt --seed 0 --jobs 1 --nemesis-interval 1 --budget 0s";
 
@@ -75,25 +77,25 @@ fn with_all_kinds_some_runs_have_the_strict_disk_and_a_failure_says_that_it_need
     let others = "-partition,-pause,-kill,-stall,-stop,-reset,-split,-one-client,-skew,-clock-step,-disk,-full-disk,\
         -lookups,-silent-drop,-kill-child,-slow-sync";
     let arguments = format!(
-        "hunt --seeds 0..12 --nemesis all,{others} --nemesis-interval 1 --time-limit 3 --env MISTAKE=skips-folder \
-         --fail-fast --budget 40runs"
+        "hunt --nemesis all,{others} --nemesis-interval 1 --time-limit 3 --env MISTAKE=skips-folder \
+         --budget 40runs"
     );
-    let drawn = run(&workspace, &arguments);
-    assert_says(&drawn, 1, &["BUG: a listed file is missing", "the strict disk"]);
+    let parts = ["BUG: a listed file is missing", "the strict disk"];
+    let (seed, drawn) =
+        find_seed(expect!["0"], &parts, |seed| run(&workspace, &format!("{arguments} --seed {seed}")));
+    assert_says(&drawn, 1, &[]);
     let shrunk = workspace.shell(drawn.row("next"));
     assert_says(&shrunk, 0, &["FAIL (as expected)", "BUG: a listed file is missing"]);
-    assert_says(&run(&workspace, &format!("{arguments} --disk=ordered")), 0, &[]);
+    assert_says(&run(&workspace, &format!("{arguments} --seed {seed} --disk=ordered")), 0, &[]);
 }
 
 #[test]
 fn regress_finds_the_step_of_a_saved_fault_after_the_program_has_changed() {
     let Some(workspace) = planted("service") else { return };
     let options = "--system service.toml --env BUG=claim --jobs 1";
-    let result = run(
-        &workspace,
-        &format!("hunt {options} --nemesis kill --seeds 0..9 --fail-fast --budget 0s --json"),
-    )
-    .json();
+    let hunt =
+        |seed| run(&workspace, &format!("hunt {options} --nemesis kill --seed {seed} --budget 0s --json"));
+    let result = find_seed(expect!["0"], &[r#""verdict": "fail""#], hunt).1.json();
     let file = result["failures"][0]["file"].as_str().unwrap();
     let saved: Value = serde_json::from_str(&workspace.read(file)).unwrap();
     assert!(saved["anchors"].as_array().unwrap().len() > 1, "{saved}");

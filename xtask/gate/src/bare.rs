@@ -60,18 +60,19 @@ fn run_tests_in(folder: &Path) -> Outcome {
                 .args(["test", "-r"])
                 .arg(root().join("Cargo.toml"))
                 .args(["-a", "-x"])
-                .arg(built("rumormill")),
+                .arg(built("../long/rumormill")),
         )
         .is_ok()
     };
     let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
     let mut results = String::new();
-    for (target, profile) in [("it", "test"), ("long", "long")] {
-        let tests = find_test_program(target, profile)?;
+    for target in ["it", "long"] {
+        let tests = find_test_program(target)?;
         let names = output(command(&tests).args(["--list", "--format", "terse"]))?;
         let names = names.lines().filter_map(|line| line.strip_suffix(": test"));
         let chosen = names.filter(|name| is_chosen(target, name));
-        let report = output(launch(launcher).arg(&tests).arg("--exact").args(chosen))?;
+        let report =
+            output(launch(launcher).arg(&tests).args(["--include-ignored", "--exact"]).args(chosen))?;
         results += &format!(
             "{target}, with `{launcher}`: {}\n",
             report.trim_end().lines().last().unwrap_or_default()
@@ -84,17 +85,24 @@ fn run_tests_in(folder: &Path) -> Outcome {
 /// Those files start most programs, and their tests end at once if they are skipped.
 fn is_chosen(target: &str, test: &str) -> bool {
     let module = test.rsplit_once("::").map_or("main", |(module, _)| module);
-    let file = root().join("tests").join(target).join(module.replace("::", "/")).with_extension("rs");
-    let source = std::fs::read_to_string(file).unwrap_or_default();
+    let source = read_source(target, test);
     module != SKIPPED_MODULE && (source.contains("python") || source.contains(".py"))
 }
 
-/// Returns the program of a target of tests, which `cargo test` has built.
-pub(super) fn find_test_program(target: &str, profile: &str) -> Result<PathBuf, String> {
+/// Returns the text of the file that has a test.
+pub(super) fn read_source(target: &str, test: &str) -> String {
+    let path = root().join("tests").join(target).join(test.replace("::", "/"));
+    // An inline module is in the file of an outer one.
+    let mut files = path.ancestors().flat_map(|module| [module.with_extension("rs"), module.join("mod.rs")]);
+    files.find_map(|file| std::fs::read_to_string(file).ok()).unwrap_or_default()
+}
+
+/// Builds a target of tests with the optimiser, and returns its program.
+pub(super) fn find_test_program(target: &str) -> Result<PathBuf, String> {
     let messages = output(command("cargo").args([
         "test",
         "--profile",
-        profile,
+        "long",
         "--test",
         target,
         "--no-run",

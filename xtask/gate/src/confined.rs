@@ -8,9 +8,8 @@ mod rights;
 
 use std::path::Path;
 
-use super::bare::find_test_program;
+use super::bare::{find_test_program, read_source};
 use super::{Outcome, command, output};
-use crate::root;
 
 /// Words in the source of a test that may trace a program. The options find a test that has no probe.
 const SIGNS_OF_TRACING: [&str; 5] = ["TRACING", "--virtual", "--client", "--system", "rumormill.toml"];
@@ -25,7 +24,7 @@ enum Profile {
 }
 
 pub(super) fn run_tests() -> Outcome {
-    let program = find_test_program("it", "test")?;
+    let program = find_test_program("it")?;
     let list = output(command(&program).args(["--list", "--format", "terse"]))?;
     let names = list.lines().filter_map(|line| line.strip_suffix(": test"));
     let tests: Vec<&str> = names.filter(|name| may_trace(name)).collect();
@@ -49,7 +48,10 @@ fn run_confined(profile: Profile, program: &Path, tests: &[&str]) -> Outcome {
 
     let mut run = command(program);
     // With CARGO, the tests would wait for cargo to build the examples again.
-    run.env_remove("RUMORMILL_NO_SKIP").env_remove("CARGO").arg("--exact").args(tests);
+    run.env_remove("RUMORMILL_NO_SKIP")
+        .env_remove("CARGO")
+        .args(["--include-ignored", "--exact"])
+        .args(tests);
     let output = run.output().map_err(|error| format!("{}: {error}", program.display()))?;
     let [report, notices] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     if !output.status.success() {
@@ -66,10 +68,7 @@ fn run_confined(profile: Profile, program: &Path, tests: &[&str]) -> Outcome {
 /// Returns whether a test has a sign of tracing, or a function or constant in its file that is not a test.
 fn may_trace(test: &str) -> bool {
     let name = test.rsplit("::").next().unwrap_or_default();
-    let path = root().join("tests/it").join(test.replace("::", "/"));
-    // An inline module is in the file of an outer one.
-    let mut files = path.ancestors().flat_map(|module| [module.with_extension("rs"), module.join("mod.rs")]);
-    let source = files.find_map(|file| std::fs::read_to_string(file).ok()).unwrap_or_default();
+    let source = read_source("it", test);
 
     let is_relevant = |item: &&str| !item.contains("#[test]") || item.contains(&format!("fn {name}("));
     let lines = source.split("\n}\n").filter(is_relevant).flat_map(str::lines);

@@ -159,6 +159,7 @@ fn mean(figures: &[f64]) -> f64 {
 
 pub(super) fn generate(scale: Scale) -> Generated {
     let program = std::env::current_exe().expect("a program has a path").with_file_name("rumormill");
+    assert!(program.exists(), "this page runs rumormill, which `cargo build --profile long` builds");
     let (mut page, mut missed) = (String::new(), 0);
     _ = writeln!(
         page,

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use expect_test::expect;
 use serde_json::Value;
 
 use super::{CLIENTS, IDLE, SET, assert_says, read_saved, run, run_faults, system};
+use crate::seed_search::find_seed;
 
 /// Returns the kinds of the faults that a nemesis draws, each with the roles that it names.
 fn list_targets(keys_of_cache: &str, limits: &str, kinds: &str) -> Option<BTreeSet<String>> {
@@ -111,8 +113,10 @@ fn clocks_step_only_on_request_and_a_pass_says_so() {
         0,
         &["not tried", "clock-step", "--nemesis all", "--disk=strict"],
     );
-    let hunt = "hunt --seeds 0..40 --fail-fast --budget 0s";
-    assert_says(&run(&workspace, &format!("{hunt} --nemesis all")), 1, &["clock steps"]);
+    let hunt = |seed| format!("hunt --seed {seed} --budget 0s");
+    let with_option = |seed| run(&workspace, &format!("{} --nemesis all", hunt(seed)));
+    let (seed, output) = find_seed(expect!["23"], &["FAIL", "clock steps"], with_option);
+    assert_says(&output, 1, &[]);
     let with_key = system(&format!("{role}[faults]\nkinds = ['all']")).unwrap();
-    assert_says(&run(&with_key, hunt), 1, &["clock steps"]);
+    assert_says(&run(&with_key, &hunt(seed)), 1, &["clock steps"]);
 }

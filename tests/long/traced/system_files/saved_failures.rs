@@ -67,7 +67,7 @@ fn a_failure_keeps_its_disk_in_every_command() {
     let Some(workspace) = with_client(script, check) else { return };
     write_scenario(&workspace, &["buy"], outage("crash"));
     let shrink = "shrink large.json --budget 0runs --out strict.json --disk=strict --disk-size 9MB";
-    find_seed(expect!["0"], &["check: kept"], |seed| run(&workspace, &format!("{shrink} --seed {seed}")));
+    find_seed(expect!["1"], &["check: kept"], |seed| run(&workspace, &format!("{shrink} --seed {seed}")));
 
     assert_says(&run(&workspace, "run strict.json"), 0, &["check: kept", "--disk=strict --disk-size=9MB"]);
     let both = run(&workspace, "regress strict.json large.json --neighbours 0 --json").json();
