@@ -1,6 +1,7 @@
 //! Starts programs with the same environment variables on every machine.
 
 use std::ffi::{OsStr, OsString};
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{Output, Stdio};
@@ -67,21 +68,15 @@ pub fn send_signal(child: &std::process::Child, signal: Signal) {
 pub fn search_path() -> &'static OsString {
     static PATH: LazyLock<OsString> = LazyLock::new(|| {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
-        let folder = target_folder().join("tmp/python");
         let Some(python) = python_interpreter(&inherited) else { return inherited };
-        // A test may run another one, and the link must not point to itself.
-        if python.starts_with(&folder) {
-            return inherited;
-        }
+        // Each interpreter has its own folder, because another test run may use another one meanwhile.
+        let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(&python);
+        let folder = target_folder().join(format!("tmp/python-{hash:016x}"));
         #[cfg(unix)]
         {
-            let link = folder.join("python3");
-            if std::fs::read_link(&link).is_ok_and(|old| old != python) {
-                _ = std::fs::remove_file(&link);
-            }
             std::fs::create_dir_all(&folder).expect("there is room for temporary files");
             // The link may exist already.
-            _ = std::os::unix::fs::symlink(python, link);
+            _ = std::os::unix::fs::symlink(python, folder.join("python3"));
         }
         std::env::join_paths([folder].into_iter().chain(std::env::split_paths(&inherited)))
             .unwrap_or(inherited)
