@@ -29,8 +29,8 @@ const LAUNCHERS: [&str; 3] = [
     "env",
 ];
 
-/// A module that is left out, because it computes for long.
-const SKIPPED_MODULE: &str = "traced::stalls";
+/// The modules that are left out, because they take long even without Python.
+const SKIPPED_MODULES: [&str; 2] = ["traced::stalls", "real_time::served_nodes"];
 
 pub(super) fn run_tests() -> Outcome {
     let folder = Path::new("/tmp").join(format!("rumormill-bare-{}", std::process::id()));
@@ -71,8 +71,12 @@ fn run_tests_in(folder: &Path) -> Outcome {
         let names = output(command(&tests).args(["--list", "--format", "terse"]))?;
         let names = names.lines().filter_map(|line| line.strip_suffix(": test"));
         let chosen = names.filter(|name| is_chosen(target, name));
-        let report =
-            output(launch(launcher).arg(&tests).args(["--include-ignored", "--exact"]).args(chosen))?;
+        let report = output(
+            launch(launcher)
+                .arg(&tests)
+                .args(["--test-threads=8", "--include-ignored", "--exact"])
+                .args(chosen),
+        )?;
         results += &format!(
             "{target}, with `{launcher}`: {}\n",
             report.trim_end().lines().last().unwrap_or_default()
@@ -84,9 +88,9 @@ fn run_tests_in(folder: &Path) -> Outcome {
 /// Returns whether the file of a test mentions Python.
 /// Those files start most programs, and their tests end at once if they are skipped.
 fn is_chosen(target: &str, test: &str) -> bool {
-    let module = test.rsplit_once("::").map_or("main", |(module, _)| module);
+    let is_skipped = SKIPPED_MODULES.iter().any(|module| test.starts_with(module));
     let source = read_source(target, test);
-    module != SKIPPED_MODULE && (source.contains("python") || source.contains(".py"))
+    !is_skipped && (source.contains("python") || source.contains(".py"))
 }
 
 /// Returns the text of the file that has a test.
