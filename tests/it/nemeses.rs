@@ -114,7 +114,8 @@ fn a_program_that_answers_before_its_sync_fails_and_a_right_one_survives_the_swa
     if skip_without(&["python3", TRACING]) {
         return;
     }
-    let (workspace, node) = (Workspace::new(), support::root().join("tests/fixtures/synced_set.py"));
+    let workspace = Workspace::new();
+    let node = support::root().join("tests/fixtures/synced_set.py");
     let test = |options: &str, argument: &str| {
         workspace.shell(&format!(
             "\"$RUMORMILL\" test -w g-set --virtual --disk --node-count 1 --time-limit 2 --settle 1 --rate 20 {options} --bin python3 -- -S \"{}\" {argument}",

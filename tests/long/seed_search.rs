@@ -11,7 +11,7 @@ const EARLY_SEEDS: u64 = 40;
 /// The parts must name the kind of run.
 ///
 /// # Panics
-/// If that seed no longer fits. The message has an early seed that does, and `just bless` records it.
+/// If that seed gives another kind of run. The message names a suitable seed, which `just bless` records.
 #[track_caller]
 pub(crate) fn find_seed(
     recorded: Expect,
