@@ -53,7 +53,10 @@ pub use crate::run::summary::{
 pub use crate::run::summary::{list_nodes_without_clients, summarize_excusing};
 pub use crate::run::supervision::report::{StuckHandler, report_stuck_handlers_with, write_without_lock};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
-pub use crate::run::variation::{describe_variation, list_needed_variation, rare_path_uses};
+pub use crate::run::variation::{
+    describe_untried_paths, describe_variation, list_needed_variation, list_untried_paths, rare_path_uses,
+};
+pub use crate::run::walks::{ChosenWalk, FailingWalk, Walks};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;
 pub use crate::scenario::file::ScenarioFile;
@@ -115,6 +118,9 @@ pub mod script {
     pub use crate::sim::step::{Arrival, Clients, Step, StepEvent, StepFinder, TaskClass, Transport};
 }
 pub mod selection;
+
+/// The `max_events` of a scenario that does not write it.
+pub const DEFAULT_MAX_EVENTS: u64 = crate::scenario::default_max_events();
 
 /// Whether the simulator was compiled with the optimiser.
 pub const IS_OPTIMISED: bool = option_env!("RUMORMILL_UNOPTIMISED").is_none();

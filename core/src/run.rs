@@ -37,6 +37,7 @@ pub(crate) mod supervision;
 mod test_failure;
 pub(crate) mod type_erasure;
 pub(crate) mod variation;
+pub(crate) mod walks;
 pub(crate) mod warnings;
 #[doc(hidden)]
 pub mod why;

@@ -221,7 +221,7 @@ fn default_settle_time() -> Span {
     Span::from_secs(10)
 }
 
-fn default_max_events() -> u64 {
+pub(crate) const fn default_max_events() -> u64 {
     100_000_000
 }
 

@@ -69,6 +69,7 @@ mod services;
 mod setup;
 mod snapshot;
 pub(crate) mod step;
+pub(crate) mod stepping;
 mod timer_storm;
 mod timers;
 mod untouched_faults;
@@ -288,11 +289,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     }
 
     /// Lets handlers take rare paths.
-    pub(crate) fn set_rare_paths(&mut self, switch: Option<RarePathSwitch>) {
+    pub(crate) fn set_rare_paths(&mut self, switch: RarePathSwitch) {
         if let Some(outbox) = &mut self.outbox {
-            **outbox = with_rare_paths(std::mem::take(outbox), switch.clone());
+            **outbox = with_rare_paths(std::mem::take(outbox), Some(switch.clone()));
         }
-        self.rare_paths = switch;
+        self.rare_paths = Some(switch);
     }
 
     pub(crate) fn rare_paths(&self) -> Option<&RarePathSwitch> {

@@ -3,11 +3,13 @@
 //!
 //! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.
 
+use std::cell::Cell;
 use std::ops::Range;
 
 use rumormill_core::internal::{FaultScope, with_lookahead};
 
 use super::hunt::{Hunt, MeasuredRun};
+use super::plan::event_budget::EventBudget;
 use super::plan::{Measurements, Plan};
 use super::settings::Settings;
 use crate::base::id::{NodeId, NodeSet};
@@ -15,7 +17,7 @@ use crate::base::thread_pool::core_count;
 use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
 use crate::failure::Failure;
-use crate::results::pace::Pace;
+use crate::results::pace::{Cost, Pace};
 use crate::results::progress::StatusLine;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
@@ -37,8 +39,11 @@ const MAX_TRIED_SERVERS: usize = 4;
 /// Maximum number of requests in a run with an outage.
 const TRIAL_REQUESTS: f64 = 130.0;
 
-/// Requests per second without faults. The second rate is tried if too few succeed for a verdict.
+/// Requests per second without faults, unless the user has chosen them.
 const CALM_RATES: [f64; 2] = [10.0, 20.0];
+
+/// The seconds of the runs without faults that follow if even the higher rate is too little for a verdict.
+const LONGER_CALM_SECONDS: [u64; 2] = [12, 48];
 
 /// The seconds of requests before, during and after an outage.
 #[derive(Clone, Copy)]
@@ -90,6 +95,8 @@ struct Calibration<'a> {
     scenario: &'a Scenario,
     count_run: &'a dyn Fn(MeasuredRun),
     status: StatusLine,
+    /// What the run without faults has cost, once it is known and if runs have a budget.
+    cost: Cell<Option<Cost>>,
 }
 
 /// Returns the plan of a hunt, or `None` if the hunt ends here.
@@ -101,7 +108,14 @@ pub(super) fn calibrate(hunt: &Hunt<'_>, count_run: &dyn Fn(MeasuredRun)) -> Res
     // The timeout of a command follows from the time limit, which the hunt changes.
     settings.load.timeout = Some(scenario.timeout);
     let status = StatusLine::new(hunt.batch.progress);
-    let calibration = Calibration { hunt, settings: &settings, scenario: &scenario, count_run, status };
+    let calibration = Calibration {
+        hunt,
+        settings: &settings,
+        scenario: &scenario,
+        count_run,
+        status,
+        cost: Cell::new(None),
+    };
 
     // A run of nodes in Rust cannot be abandoned, so a wrong guess would cost time.
     let jobs = if hunt.subject.program.is_some() { hunt.batch.jobs.unwrap_or_else(core_count) } else { 1 };
@@ -118,16 +132,27 @@ fn measure(
 ) -> Result<Option<Measurements>, Failure> {
     let Calibration { hunt, settings, scenario, count_run, .. } = *calibration;
     calibration.status.show("running without faults");
-    let [slow, fast] =
-        CALM_RATES.map(|rate| Trial { time_limit: Span::from_secs(CALM_SECONDS), rate, fault: None });
+    let [slow, fast] = CALM_RATES.map(|rate| Trial {
+        time_limit: Span::from_secs(CALM_SECONDS),
+        rate,
+        fault: None,
+        cost: None,
+    });
     slow.log(hunt, settings)?;
 
     // The busiest node is not known yet, but it only changes the order of the outages.
     let first_node = scenario.members().iter().next().unwrap_or(NodeId(0));
-    let likely = calibration.list_first_trials(&calibration.list_outages(first_node));
+    let budget = EventBudget::new(settings);
+    // Trials with a budget cannot be made ahead, because it follows from the cost of this one.
+    let outages = if budget.is_some() { Vec::new() } else { calibration.list_outages(first_node) };
+    let likely = calibration.list_first_trials(&outages);
     let mut trial = trials.take(&slow, &likely)?;
-    if trial.as_ref().is_some_and(|(run, _)| run.is_too_small) && hunt.settings.load.rate.is_none() {
-        trial = trials.take(&fast, &likely)?;
+    let longer =
+        LONGER_CALM_SECONDS.map(|seconds| Trial { time_limit: Span::from_secs(seconds), ..fast.clone() });
+    for larger in hunt.settings.load.rate.is_none().then_some(fast).into_iter().chain(longer) {
+        if trial.as_ref().is_some_and(|(run, _)| run.is_too_small) {
+            trial = trials.take(&larger, &likely)?;
+        }
     }
     let Some((run, calm)) = trial else { return Ok(None) };
     let busiest = run.busiest;
@@ -145,6 +170,7 @@ fn measure(
         return Ok(None);
     }
 
+    calibration.cost.set(budget.map(|_| calm.measure_cost()));
     let Some(SlowestOutage { pace, opening }) = calibration.find_slowest_outage(trials, busiest)? else {
         return Ok(None);
     };
@@ -176,7 +202,10 @@ impl Calibration<'_> {
             let outage = Fault { at: start, lasts: Some(Span::from_secs(during)), fault: fault.clone() };
             let time_limit = Span::from_secs(before + during + after);
             let rate = (TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(CALM_RATES[0]);
-            (Trial { time_limit, rate, fault: Some(outage) }, start..start + Span::from_secs(during))
+            (
+                Trial { time_limit, rate, fault: Some(outage), cost: self.cost.get() },
+                start..start + Span::from_secs(during),
+            )
         })
     }
 
@@ -220,7 +249,7 @@ impl Calibration<'_> {
     }
 
     /// Takes a node away for longer and longer, until there is a failover. `likely` are the trials that may
-    /// follow. Returns `None` after a signal or the deadline.
+    /// follow. Returns `None` if the hunt ends here.
     fn try_outage(
         &self,
         trials: &mut Trials<'_, '_>,
@@ -238,6 +267,10 @@ impl Calibration<'_> {
             trial.has_failed = run.has_failed;
             trial.has_new_failure = !run.failures.is_empty();
             trial.spins = run.spins;
+            if run.is_out_of_events {
+                (self.count_run)(run);
+                return Ok(None);
+            }
             if trial.has_failed || trial.spins {
                 (self.count_run)(run);
                 break;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rumormill_core::internal::{AnchoredFault, FaultEffect, fault_effects};
+use rumormill_core::internal::{AnchoredFault, FailingWalk, FaultEffect, fault_effects};
 
 use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
@@ -21,7 +21,7 @@ use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::run_command;
 use crate::results::hunt_result::Finding;
-use crate::results::progress::ProgressOutput;
+use crate::results::progress::{ProgressOutput, StatusLine, now};
 use crate::results::reach::{FaultGroup, list_effective_groups};
 use crate::results::tally::Cause;
 use crate::run::Summary;
@@ -75,6 +75,8 @@ pub(crate) struct FailedRun {
     pub(super) observed: Option<Arc<ObservedRun>>,
     /// The strategy of its seed, if it is the run of a hunt.
     pub(super) strategy: Option<&'static str>,
+    /// The walk that it repeats, if any.
+    pub(super) walk: Option<Arc<FailingWalk>>,
 }
 
 /// Returns words for the strict disk, if the seed of a hunt has drawn it, and the shrinker has not removed
@@ -94,6 +96,7 @@ impl FailedRun {
             anchors: summary.programs.anchors.clone(),
             observed: None,
             strategy: None,
+            walk: None,
         }
     }
 
@@ -269,14 +272,34 @@ impl Examiner<'_> {
         run.to_saved_finding(self.sorter.subject, &file)
     }
 
+    /// Looks for a shorter walk with the failure of a run, for at most half of the budget's time.
+    fn shorten_walk(&self, run: &FailedRun) -> Option<Scenario> {
+        let walk = run.walk.as_ref()?;
+        let status = StatusLine::new(self.progress);
+        status.show("looking for a shorter walk");
+        let deadline = self.limits.budget.to_duration().and_then(|duration| now().checked_add(duration / 2));
+        let keep_going = || !self.interrupt.is_set() && deadline.is_none_or(|deadline| now() < deadline);
+        let shorter = walk.shorten(self.sorter.subject.protocol, &keep_going)?;
+        Some(Scenario { max_events: run.scenario.max_events, ..shorter })
+    }
+
     fn shrink(&self, run: &FailedRun, file: &Path, examined: &mut Examined) -> Result<Finding, Failure> {
         let path = file.with_extension("small.json");
         let subject = hide_known_failures(self.sorter);
+        let started_at = now();
         let mut failing = match &run.observed {
             Some(observed) => FailingRun::after_run(subject, observed, self.progress),
-            None => FailingRun::new(subject, &run.scenario, self.progress),
+            None => FailingRun::new(
+                subject,
+                self.shorten_walk(run).as_ref().unwrap_or(&run.scenario),
+                self.progress,
+            ),
         };
-        let shrunk = shrink::search(self.built_in, &mut failing, &path, self.limits, self.interrupt)?;
+        let mut limits = self.limits;
+        if run.walk.is_some() {
+            limits.budget = limits.budget.without(now() - started_at);
+        }
+        let shrunk = shrink::search(self.built_in, &mut failing, &path, limits, self.interrupt)?;
         shrunk.write_result?;
 
         let ScenarioRun { scenario, summary } = &shrunk.after;

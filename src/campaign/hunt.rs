@@ -36,12 +36,14 @@ mod deadline;
 mod journal;
 mod measured_run;
 mod repetition;
+mod stuck_handlers;
 mod tried_steps;
 
 pub(crate) use deadline::with_grace;
 use journal::Journal;
 pub(super) use measured_run::MeasuredRun;
 use repetition::Repetition;
+pub(crate) use stuck_handlers::store_stuck_handler;
 
 /// Everything that a hunt needs.
 pub(crate) struct Hunt<'a> {
@@ -105,7 +107,9 @@ impl Hunt<'_> {
         };
         let mut ended = match self.subject.program {
             Some(_) => self.interrupt.run_or_abandon(|| self.search(&journal), abandon)?,
-            None => self.search(&journal)?,
+            None => stuck_handlers::with_listener(&|finding| lock(&journal).store_with(finding), || {
+                self.search(&journal)
+            })?,
         };
         if is_restarted {
             ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());

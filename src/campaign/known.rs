@@ -10,6 +10,7 @@ use rumormill_core::internal::{
 use super::findings::save::with_identity;
 use super::findings::shrink::ScenarioRun;
 use super::needs::{Control, CrashSubstitute};
+use super::plan::event_budget::EventBudget;
 use super::plan::kinds;
 use super::settings::Settings;
 use crate::base::text::printable;
@@ -41,6 +42,8 @@ const UNTESTED_NEEDS: &str =
 pub(crate) struct Sorter {
     pub(crate) subject: Subject,
     pub(crate) substitute: CrashSubstitute,
+    /// Whether a hunt has limited the events of the runs, and not the user.
+    pub(super) has_event_budget: bool,
 }
 
 /// A run whose failures have been sorted.
@@ -69,7 +72,11 @@ struct Sorting {
 
 impl Sorter {
     pub(crate) fn new(subject: Subject, settings: &Settings) -> Sorter {
-        Sorter { subject, substitute: CrashSubstitute::among(&kinds::to_drawn(settings)) }
+        Sorter {
+            subject,
+            substitute: CrashSubstitute::among(&kinds::to_drawn(settings)),
+            has_event_budget: EventBudget::new(settings).is_some(),
+        }
     }
 
     fn entries(self) -> &'static [KnownFailure] {

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 
 use rumormill_core::internal::script::{Clients, Script, scale};
-use rumormill_core::internal::{FaultScope, SharedDriver, to_driver, with_random_rare_paths};
+use rumormill_core::internal::{FailingWalk, FaultScope, SharedDriver, to_driver, with_random_rare_paths};
 
 use super::hunt::Hunt;
 use super::settings::{NodeKind, Settings};
@@ -24,6 +25,7 @@ use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, NemesisKind};
 
 pub(crate) mod deal;
+pub(super) mod event_budget;
 pub(crate) mod kinds;
 pub(super) mod placement;
 pub(super) mod planner;
@@ -89,6 +91,9 @@ pub(super) struct PlannedRun {
     pub(super) scripts: Vec<Script>,
     /// What the lines of these scripts try, by their labels.
     pub(super) trials: Vec<Trial>,
+    /// The number of walks that it stands for.
+    pub(super) walk_count: u64,
+    pub(super) failing_walk: Option<Arc<FailingWalk>>,
 }
 
 /// A fault at a step, as the row `steps` counts it.
@@ -113,6 +118,8 @@ impl PlannedRun {
             max_restarts: None,
             scripts: Vec::new(),
             trials: Vec::new(),
+            walk_count: 0,
+            failing_walk: None,
         }
     }
 
@@ -266,7 +273,10 @@ impl Plan {
     pub(super) fn to_larger_run(&self, protocol: &dyn Protocol, small: &PlannedRun) -> Option<PlannedRun> {
         let larger = nemesis::to_largest_run(&self.basis, protocol, small.scenario.seed);
         // Faults in a row may leave a system no time to serve, however many requests it gets.
-        (!small.scripts.is_empty() || small.request_count < larger.request_count)
-            .then_some(PlannedRun { strategy: nemesis::NAME, ..larger })
+        (!small.scripts.is_empty() || small.request_count < larger.request_count).then_some(PlannedRun {
+            strategy: nemesis::NAME,
+            walk_count: small.walk_count,
+            ..larger
+        })
     }
 }

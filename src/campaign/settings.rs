@@ -6,6 +6,7 @@
 use rumormill_core::internal::DiskModel;
 use serde_json::Value;
 
+use super::findings::save::has_key;
 use super::plan::kinds::is_strategy;
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
@@ -27,6 +28,9 @@ const DEFAULT_RATE: f64 = 5.0;
 const DEFAULT_TIME_LIMIT: Span = Span::from_secs(60);
 pub(crate) const DEFAULT_NODE_COUNT: u32 = 5;
 const DEFAULT_SERVER_COUNT: u32 = 3;
+
+/// The `settle` and the `timeout` that leave room for a latency, in milliseconds for each node.
+const MILLIS_PER_NODE: u64 = 100;
 
 /// What the nodes are. The defaults, and the faults that apply, depend on it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -226,6 +230,17 @@ impl Settings {
         full.load.timeout.get_or_insert(self.default_timeout(latency));
         full.load.workers.get_or_insert(self.default_workers());
         full
+    }
+
+    /// Returns whether neither an option nor the scenario file says how long messages take.
+    /// A file with a very short `settle` or `timeout` says that they take no time.
+    pub(super) fn is_latency_open(&self) -> bool {
+        let keys = ["network.latency", "network.pair_latency", "regions", "edges"];
+        let is_written = |file: &Document| keys.iter().any(|key| has_key(file, key));
+        let least_wait = Span::from_millis(MILLIS_PER_NODE * u64::from(self.node_count()));
+        let is_tight = [self.load.settle, self.load.timeout].iter().flatten().any(|wait| *wait < least_wait);
+        self.network.mean_latency.is_none()
+            && !self.scenario_file.as_ref().is_some_and(|file| is_tight || is_written(file))
     }
 
     pub(crate) fn node_count(&self) -> u32 {

@@ -16,16 +16,18 @@ mod slow_faults;
 pub(super) mod steps;
 pub(super) mod stress;
 pub(super) mod swarm;
+pub(super) mod walks;
 
 /// The name of a strategy in results, and the function that fits it to a hunt.
 type Entry = (&'static str, fn(&Planner<'_>) -> Offer);
 
 /// Of those whose turn comes at once, the first in this list gets the earlier seed.
-pub(super) const ALL: [Entry; 13] = [
+pub(super) const ALL: [Entry; 14] = [
     (steps::NAME, steps::offer),
     ("failovers", failovers::offer),
     (nemesis::NAME, nemesis::offer),
     (swarm::NAME, swarm::offer),
+    (walks::NAME, walks::offer),
     ("chains", chains::offer),
     ("client pauses", client_pauses::offer),
     ("resumed actions", actions::offer),

@@ -12,10 +12,13 @@ use super::experiment::command_without;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{printable, shell_word};
 use crate::campaign::findings::save::save_as_drawn;
+use crate::campaign::hunt::store_stuck_handler;
 use crate::report::ci_log::escape_commands;
 use crate::report::commands::format_run_command;
 use crate::report::exit_code;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
+use crate::results::hunt_result::Finding;
+use crate::results::reach::FaultGroup;
 use crate::workload::Verdict;
 
 static OUTPUT: OnceLock<Output> = OnceLock::new();
@@ -49,6 +52,19 @@ fn report(stuck: &StuckHandler) -> u8 {
         Some(file) => format_run_command(&shell_word(file), ""),
         None => command_without(&[]).join(" "),
     };
+
+    let faults = stuck.scenario.iter().flat_map(|scenario| &scenario.faults);
+    store_stuck_handler(Finding {
+        kind: (*title).to_owned(),
+        identity: (*title).to_owned(),
+        message: message.clone(),
+        faults: faults.map(|fault| FaultGroup::of(&fault.fault)).collect(),
+        runs: 1,
+        seed: *seed,
+        file: saved.clone().ok().flatten(),
+        rerun: rerun.clone(),
+        ..Finding::default()
+    });
 
     let format = |terminal| {
         let mut screen = Screen::new(terminal);

@@ -112,7 +112,7 @@ pub(crate) struct Calibrated {
 }
 
 /// Runs that fail in the same way, and have the faults that one of them needs.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Finding {
     /// A few words, such as "value lost".
     pub(crate) kind: String,

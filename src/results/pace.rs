@@ -53,7 +53,7 @@ pub(crate) fn to_time_limit(unit: Span) -> Span {
 }
 
 /// What the load costs, in events. Unlike CPU time, they are the same on every machine.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Cost {
     per_request: f64,
     per_idle_second: f64,
@@ -65,6 +65,11 @@ impl Cost {
     pub(crate) fn to_rate(self, time_limit: f64, counts: RangeInclusive<f64>) -> f64 {
         let count = (EVENTS_OF_STARTS + self.per_idle_second * time_limit) / self.per_request.max(1.0);
         (count.clamp(*counts.start(), *counts.end()) / time_limit.max(1.0)).round().max(MIN_RATE)
+    }
+
+    /// Returns the events of a run without faults.
+    pub(crate) fn to_event_count(self, request_count: f64, seconds: f64) -> f64 {
+        self.per_request.max(1.0) * request_count + self.per_idle_second * seconds
     }
 
     /// Returns for how long the nodes can idle until that has cost as much as the starts of a run.

@@ -52,6 +52,9 @@ pub(crate) struct Reach {
     pub(crate) actions: BTreeMap<String, u64>,
     #[serde(default)]
     pub(crate) steps: StepCoverage,
+    /// The walks that were screened. Only one of each batch is a run of the hunt.
+    #[serde(default)]
+    pub(crate) walks: u64,
 }
 
 impl Reach {
@@ -63,6 +66,7 @@ impl Reach {
             .iter()
             .for_each(|(name, count)| *self.actions.entry(name.clone()).or_default() += count);
         self.steps.add(&other.steps);
+        self.walks += other.walks;
         self.recoveries += other.recoveries;
         self.busiest_changes += other.busiest_changes;
         self.requests += other.requests;

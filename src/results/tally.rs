@@ -4,6 +4,8 @@
 //! A tally knows no scenario and no command.
 //! What it serializes is part of a stored hunt, and adds up over shards.
 
+use std::collections::BTreeSet;
+
 use rumormill_core::internal::FaultCoverage;
 use serde::{Deserialize, Serialize};
 
@@ -49,6 +51,9 @@ pub(crate) struct Tally {
     /// Number of runs that ask for faults, but in which none took effect.
     #[serde(skip)]
     pub(crate) idle_runs: u64,
+    /// The rare paths about which nodes have asked, and which the scenario never takes.
+    #[serde(skip)]
+    pub(crate) untried_paths: BTreeSet<&'static str>,
 }
 
 /// A tally with the figures of each seed, for tables. Unlike a tally, it grows with the number of runs.
@@ -116,6 +121,7 @@ impl Tally {
         for (name, took_effect) in &outcome.fault_kinds {
             *self.fault_kinds.entry((*name).to_owned()).or_default() += u64::from(*took_effect);
         }
+        self.untried_paths.extend(&outcome.untried_paths);
         self.idle_runs += u64::from(outcome.coverage == FaultCoverage::NoneTookEffect);
     }
 
@@ -192,6 +198,7 @@ mod tests {
             fault_kinds: IndexMap::default(),
             fault_groups: Default::default(),
             coverage: FaultCoverage::SomeTookEffect,
+            untried_paths: Vec::new(),
         }
     }
 

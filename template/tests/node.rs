@@ -61,11 +61,11 @@ fn the_scenario_passes() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(50))]
 
-    /// The faults in storm.json react to what the nodes do, and also hit their syncs.
+    /// Most cases make many short runs, with dense faults of the kinds that storm.json lists.
     ///
     /// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
     #[test]
-    fn any_storm_passes(storm in storms::<MyNode>(STORM)) {
+    fn any_storm_passes(storm in storms::<MyNode>(STORM).with_walks()) {
         prop_assert_eq!(storm.run().verdict, Verdict::Pass);
     }
 }

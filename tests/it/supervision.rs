@@ -66,6 +66,24 @@ fn a_loop_ends_every_command() {
 }
 
 #[test]
+fn a_loop_is_a_failure_of_a_stored_hunt_and_of_its_merge() {
+    let workspace = workspace("loop", "restart");
+    assert_says(&run(&workspace, "hunt s.json --seeds 0..100 --jobs 1 --shard 1/1 --out part"), 1, &[]);
+    let merged = run(&workspace, "merge part --out whole");
+    assert_says(
+        &merged,
+        1,
+        &["handler does not return", "n1 was handling its restart", "whole/failures/s-seed-"],
+    );
+}
+
+#[test]
+fn a_run_that_uses_up_its_events_names_the_message() {
+    let output = run(&workspace("flood", "timer"), "run s.json --set max_events=5000");
+    assert_says(&output, 1, &["max_events = 5000", "mostly sending `ping`"]);
+}
+
+#[test]
 fn a_search_saves_the_faults_that_lead_to_a_loop() {
     let workspace = workspace("loop", "restart");
     assert_says(&run(&workspace, "run s.json"), 0, &[]);

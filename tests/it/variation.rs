@@ -117,6 +117,26 @@ fn a_test_can_force_a_path_even_one_that_a_loop_retries() {
 }
 
 #[test]
+fn a_pass_names_the_rare_paths_that_it_has_not_tried() {
+    let workspace = Workspace::with("x.json", to_text(json!({})));
+    for line in [
+        "run x.json",
+        "test -w echo -p cached-echo --time-limit 1 --seeds 0..3",
+        "explore x.json --deviations 1 --kinds lose",
+    ] {
+        assert_says(&run_in(&workspace, line), 0, &["the rare paths `evict`, `retry`"]);
+    }
+    workspace.write("x.json", to_text(json!({ "@rare_paths": "random" })));
+    assert!(!run_in(&workspace, "run x.json").stdout.contains("not tried"));
+}
+
+#[test]
+fn the_longest_list_of_values_is_accepted() {
+    let scenario = to_scenario(json!({ "retries": { "@vary": Vec::from_iter(0..20_000) } }));
+    assert!(scenario.to_concise_json().contains("19999"));
+}
+
+#[test]
 fn a_misspelt_path_gets_a_warning() {
     let summary = of::<CachedEcho>().run(&to_scenario(json!({ "@rare_paths": { "evcit": 1 } })), None, None);
     assert_eq!(summary.warnings, ["no node asked for the rare path `evcit`; did you mean `evict`?"]);

@@ -7,3 +7,4 @@ mod hunt;
 mod hunt_plan;
 mod known_failures;
 mod steps;
+mod walks;

@@ -24,6 +24,13 @@ pub(super) fn explicit_schedule(protocol: &dyn Protocol, scenario: &Scenario) ->
     recorder.run_and_finish(protocol, scenario)
 }
 
+/// Like [`explicit_schedule`], for a scenario whose faults do not react. Requests stay with their clients.
+pub(super) fn explicit_without_run(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
+    let mut recorder = ExplicitRecorder::new(protocol, scenario);
+    recorder.schedule.when_busy = WhenBusy::StandIn;
+    recorder.finish(scenario, None).scenario
+}
+
 /// Returns the scenario to show an observer.
 /// A fault that reacts may be cut short, so only after a run is it known how long each lasts.
 pub fn with_fired_faults<'a>(scenario: &'a Scenario, summary: &Summary) -> Cow<'a, Scenario> {

@@ -8,10 +8,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
-use crate::sim::RunOutcome;
+use crate::node::wire::Payload;
 use crate::sim::handler_status::HandlerStatus;
+use crate::sim::{Envelope, RunOutcome};
+use crate::watch::descriptions::payload_type;
 use crate::workload::Problem;
 use crate::workload::problem_kind::ProblemKind;
 
@@ -21,6 +24,8 @@ pub(super) struct RunEnd<'a> {
     pub(super) handler: &'a HandlerStatus,
     pub(super) now: Time,
     pub(super) max_events: u64,
+    /// If the events are used up, the messages that have not arrived, in the order of sending.
+    pub(super) messages: Vec<(Envelope, &'a dyn Payload)>,
 }
 
 impl RunEnd<'_> {
@@ -40,9 +45,11 @@ impl RunEnd<'_> {
                 ))
             }
             Ok(RunOutcome::MaxEvents(time)) => {
-                let (time, limit) = (format_time(time), self.max_events);
+                let time = format_time(time);
+                let limit = self.max_events;
+                let cause = describe_latest_messages(&self.messages);
                 let text = format!(
-                    "the run was stopped at {time}, after max_events = {limit} events. If the run needs more, increase max_events"
+                    "the run was stopped at {time}, after max_events = {limit} events. {cause}If the run needs more, increase max_events"
                 );
                 Some(Problem::new(ProblemKind::MaxEvents, text))
             }
@@ -65,6 +72,20 @@ impl RunEnd<'_> {
             }
         }
     }
+}
+
+/// Names the most frequent type among the latest messages, in sentences. Older ones may only be held back.
+fn describe_latest_messages(messages: &[(Envelope, &dyn Payload)]) -> String {
+    const LATEST_COUNT: usize = 100;
+    let mut counts: IndexMap<String, usize> = IndexMap::default();
+    for (_, message) in &messages[messages.len().saturating_sub(LATEST_COUNT)..] {
+        *counts.entry(payload_type(*message)).or_default() += 1;
+    }
+    counts.iter().max_by_key(|(_, count)| **count).map_or_else(String::new, |(name, _)| {
+        format!(
+            "The nodes were mostly sending `{name}`. Look for a message that they repeat or pass around without end; a latency makes that cheaper. "
+        )
+    })
 }
 
 /// Masks the numbers in a panic message ("index 7 is out" becomes "index # is out"), so that similar failures

@@ -1,9 +1,11 @@
-//! Reruns of one scenario with different injected faults (for `explore`) or a different seed (for `why`).
+//! Reruns of one scenario with different injected faults (for `explore` and for walks) or a different seed
+//! (for `why`).
 //!
 //! The setup that all reruns share is computed once.
 
 use std::ops::Range;
 
+use super::walks::{Screening, Walker};
 use super::{Protocol, Summary};
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
@@ -34,6 +36,12 @@ pub trait RepeatedRuns {
     /// Fall back to [`Protocol::run`], which gives the same result.
     fn fails_with(&mut self, _: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         Err(SnapshotUnsupported)
+    }
+
+    /// Lets a walker choose the faults and requests of a short run, and screens that.
+    /// By default there are no walks.
+    fn screen_walk(&mut self, _: &mut Walker<'_>) -> Option<Screening> {
+        None
     }
 }
 

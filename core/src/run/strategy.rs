@@ -24,7 +24,7 @@
 //! proptest! {
 //!     #![proptest_config(ProptestConfig::with_cases(20))]
 //!     // #[test]
-//!     fn every_storm_passes(storm in storms::<Gossip>(SCENARIO)) {
+//!     fn every_storm_passes(storm in storms::<Gossip>(SCENARIO).with_walks()) {
 //!         prop_assert_eq!(storm.run().verdict, Verdict::Pass);
 //!     }
 //! }
@@ -44,13 +44,14 @@ use crate::base::time::Time;
 use crate::node::Node;
 use crate::run::cluster::or_panic;
 use crate::run::determinism::check_scenario;
-use crate::run::explicit::explicit_schedule;
+use crate::run::explicit::{explicit, explicit_schedule};
 use crate::run::panics::QuietThread;
 use crate::run::shrink::Shrinker;
 use crate::run::shrink::search::shrink_in_test;
 use crate::run::shrink::times::storm_end;
 use crate::run::test_failure::{ScenarioText, VIEW, describe_failure, explain, is_failure, type_in_code};
 use crate::run::variation::rare_path_uses;
+use crate::run::walks::{ChosenWalk, FailingWalk, Walks};
 use crate::run::{Protocol, Summary, of, read};
 use crate::scenario::Scenario;
 use crate::scenario::system::to_driver;
@@ -61,14 +62,18 @@ use crate::sim::script::chains::Chains;
 use crate::sim::script::effect::Absence;
 use crate::sim::script::scale;
 use crate::sim::step::Clients;
-use crate::workload::Workload;
+use crate::workload::{Verdict, Workload};
 
 /// If the nemesis reacts, one in this many storms has chains of faults at steps.
 const CHAINED_SHARE: u64 = 3;
 
+/// With walks, one in this many storms is still a long one, because some bugs need many requests.
+const UNWALKED_SHARE: u64 = 3;
+
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
     checks_determinism: bool,
+    has_walks: bool,
     is_first_storm: AtomicBool,
     /// The scenario before its random choices are made.
     template: Storm,
@@ -85,7 +90,7 @@ pub struct Storms {
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let written = Storm::from_scenario::<N>(scenario);
     let template = written.with_scenario(with_random_rare_paths(written.scenario.clone()));
-    Storms { template, checks_determinism: true, is_first_storm: AtomicBool::new(true) }
+    Storms { template, checks_determinism: true, has_walks: false, is_first_storm: AtomicBool::new(true) }
 }
 
 impl Storms {
@@ -93,6 +98,18 @@ impl Storms {
     #[must_use]
     pub fn once(self) -> Storms {
         Storms { checks_determinism: false, ..self }
+    }
+
+    /// Lets most cases search as a hunt does, which finds bugs that need several faults far sooner.
+    ///
+    /// Such a case makes dozens of *walks*: short runs with few requests, whose faults begin and end at
+    /// the steps of nodes. Its storm is the first walk that the judge fails, or else the last one. Walks use
+    /// only the kinds of faults of the scenario's nemesis, and at most its length and its requests.
+    ///
+    /// The seeds in a file `proptest-regressions` draw other storms with this call than without it.
+    #[must_use]
+    pub fn with_walks(self) -> Storms {
+        Storms { has_walks: true, ..self }
     }
 }
 
@@ -181,16 +198,37 @@ impl Strategy for Storms {
     type Value = Storm;
 
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        let Storms { template, checks_determinism, is_first_storm } = self;
+        let Storms { template, checks_determinism, has_walks, is_first_storm } = self;
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
-        let scenario = with_chained_faults(template.protocol, &scenario).unwrap_or(scenario);
+        let (scenario, failing_walk) =
+            match has_walks.then(|| choose_walk(template.protocol, &scenario)).flatten() {
+                Some(chosen) => (chosen.scenario, chosen.failing),
+                None => (with_chained_faults(template.protocol, &scenario).unwrap_or(scenario), None),
+            };
         let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
         if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
             or_panic(check_scenario(original.protocol, &original.scenario));
         }
-        Ok(StormTree { original, checks_determinism: *checks_determinism, search: StormSearch::NotStarted })
+        Ok(StormTree {
+            original,
+            failing_walk,
+            checks_determinism: *checks_determinism,
+            search: StormSearch::NotStarted,
+        })
     }
+}
+
+/// Returns the walk of a batch, for most seeds of a nemesis that does not limit its faults.
+fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWalk> {
+    let is_limited = scenario.nemesis.as_ref()?.max_faults.is_some();
+    if is_limited || Key::new(scenario.seed, "walked").stream().below(UNWALKED_SHARE) == 0 {
+        return None;
+    }
+    // Few requests of a walk succeed, and tests expect a verdict.
+    let has_verdict =
+        |chosen: &ChosenWalk| protocol.run_for(&chosen.scenario, &[]).verdict != Verdict::Unknown;
+    Walks::new(scenario)?.search(protocol).filter(has_verdict)
 }
 
 /// Returns the scenario with chains of faults at steps in place of its nemesis, for some seeds of one that
@@ -222,6 +260,7 @@ fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<S
 pub struct StormTree {
     checks_determinism: bool,
     original: Storm,
+    failing_walk: Option<FailingWalk>,
     search: StormSearch,
 }
 
@@ -251,7 +290,9 @@ impl StormTree {
         if self.checks_determinism {
             or_panic(check_scenario(protocol, scenario));
         }
-        match shrink_in_test(protocol, scenario.clone(), u64::MAX) {
+        let shorter = self.failing_walk.as_ref().and_then(|walk| walk.shorten(protocol, &|| true));
+        let failing = shorter.map_or_else(|| scenario.clone(), |shorter| explicit(protocol, &shorter));
+        match shrink_in_test(protocol, failing, u64::MAX) {
             Some(shrunk) => StormSearch::ByJudge(Box::new(shrunk.scenario)),
             None => StormSearch::ByProperty(Box::new(Shrinker::for_protocol(protocol, scenario.clone()))),
         }
@@ -318,7 +359,6 @@ mod tests {
     use crate::base::time::Span;
     use crate::node::{Call, Context};
     use crate::protocol::gossip::Gossip;
-    use crate::workload::Verdict;
     use crate::workload::echo::{Echo, Request, Response};
 
     fn scenario(anti_entropy: &str) -> String {

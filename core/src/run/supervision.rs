@@ -10,6 +10,7 @@ use std::thread::{Builder, Thread};
 use rumormill_node::internal::label_of;
 
 use super::Protocol;
+use super::walks::Walk;
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::thread_pool::lock;
@@ -48,14 +49,18 @@ struct Recipe {
     scenario: Scenario,
     reseed: Option<Reseed>,
     driver: Option<SharedDriver>,
+    walk: Option<Arc<Mutex<Walk>>>,
 }
 
 impl Recipe {
-    /// Returns the recipe with the faults that scripts have fired so far.
-    /// No driver is locked while a handler runs.
+    /// Returns the recipe with what scripts or a walk have added so far.
+    /// Neither is locked while a handler runs.
     fn with_fired_faults(mut self) -> Recipe {
         if let Some(driver) = self.driver.take() {
             self.scenario.faults.extend(lock_driver(&driver).fired().iter().map(|fired| fired.fault.clone()));
+        }
+        if let Some(walk) = self.walk.take() {
+            self.scenario = lock(&walk).to_unfinished_scenario(self.protocol, &self.scenario);
         }
         self
     }
@@ -69,7 +74,7 @@ impl Supervision {
     pub(super) fn of_scenario(protocol: &'static dyn Protocol, scenario: &Scenario) -> Supervision {
         Supervision::begin(
             scenario.seed,
-            Some(Recipe { protocol, scenario: scenario.clone(), reseed: None, driver: None }),
+            Some(Recipe { protocol, scenario: scenario.clone(), reseed: None, driver: None, walk: None }),
         )
     }
 
@@ -103,6 +108,13 @@ impl Supervision {
     pub(super) fn follow(&self, driver: Option<SharedDriver>) {
         if let Some(recipe) = &mut *lock(&self.0.recipe) {
             recipe.driver = driver;
+        }
+    }
+
+    /// Records what adds faults and requests to the scenario.
+    pub(super) fn follow_walk(&self, walk: Arc<Mutex<Walk>>) {
+        if let Some(recipe) = &mut *lock(&self.0.recipe) {
+            recipe.walk = Some(walk);
         }
     }
 

@@ -14,6 +14,8 @@ use super::snapshot_cache::SnapshotCache;
 use super::summary::{list_nodes_without_clients, passes, summarize_excusing};
 use super::supervision::Supervision;
 use super::variation::record_rare_paths;
+use super::walks::cluster::WalkSetup;
+use super::walks::{Screening, Walker};
 use super::{DrawnSchedule, Judgement, METRICS, Protocol, RepeatedRuns, SnapshotUnsupported, Summary};
 use crate::base::id::Members;
 use crate::base::rng::Reseed;
@@ -94,6 +96,7 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
             load: scenario.workload_config::<N::Workload>(),
             serialization_check: SerializationCheck::check_all(),
             snapshots: SnapshotCache::default(),
+            walk_setup: None,
             supervision: Supervision::of_scenario(of::<N>(), &scenario),
             scenario,
         })
@@ -170,8 +173,8 @@ fn new_collector<N: Node<Workload: Workload>>(scenario: &Scenario, members: &Mem
 /// sending.
 const MAX_EVENTS_AFTER_END: u64 = 1_000_000;
 
-type CollectorOf<N> = <<N as Node>::Workload as Workload>::Witness;
-type JudgedSim<'a, N> = Sim<'a, N, CollectorOf<N>>;
+pub(super) type CollectorOf<N> = <<N as Node>::Workload as Workload>::Witness;
+pub(super) type JudgedSim<'a, N> = Sim<'a, N, CollectorOf<N>>;
 
 /// The parts of a run's setup that its summary contains.
 struct RunPlan {
@@ -300,7 +303,7 @@ fn recover<N: Node<Workload: Workload>>(
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.
-fn context<'a, N: Node<Workload: Workload>>(
+pub(super) fn context<'a, N: Node<Workload: Workload>>(
     sim: &'a JudgedSim<'_, N>,
     members: &'a Members,
     fault_log: &'a FaultHistory<'a>,
@@ -337,6 +340,7 @@ struct TypedRuns<'a, N: Node<Workload: Workload>> {
     /// Payload variants that were checked for serialization in earlier runs.
     serialization_check: SerializationCheck,
     snapshots: SnapshotCache<N, CollectorOf<N>>,
+    walk_setup: Option<WalkSetup<N>>,
     supervision: Supervision,
 }
 
@@ -397,6 +401,16 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         // A panic is reported by the run that judges these deviations.
         _ = catch_node_panic(|| sim.run_recording());
         sim.injection_points().to_vec()
+    }
+
+    fn screen_walk(&mut self, walker: &mut Walker<'_>) -> Option<Screening> {
+        let TypedRuns { scenario, setup, load, walk_setup, supervision, .. } = self;
+        let _names = scenario.show_roles::<N>();
+        let shared = walk_setup.get_or_insert_with(|| WalkSetup::new(scenario, setup.clone()));
+        let mut sim = new_sim(scenario, shared.setup.clone()).without_digest();
+        supervision.follow_walk(walker.share_walk());
+        sim.report_handlers_to(supervision.status());
+        Some(shared.screen(&mut sim, load, walker))
     }
 
     fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
@@ -542,7 +556,9 @@ fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
     outcome: std::thread::Result<RunOutcome>,
     max_events: u64,
 ) -> Option<Problem> {
-    let run_end = RunEnd { outcome, handler: sim.handler_status(), now: sim.now(), max_events };
+    let is_used_up = matches!(outcome, Ok(RunOutcome::MaxEvents(_)));
+    let messages = if is_used_up { sim.list_undelivered() } else { Vec::new() };
+    let run_end = RunEnd { outcome, handler: sim.handler_status(), now: sim.now(), max_events, messages };
     let timer_storm = sim.timer_storm().map(|storm| Problem::new(ProblemKind::TimerStorm, storm.to_string()));
     timer_storm.or_else(|| run_end.into_problem())
 }

@@ -5,17 +5,31 @@ use rumormill_node::internal::{RarePathSwitch, RarePathUse};
 use super::panics::QuietThread;
 use super::{Protocol, Summary};
 use crate::base::ratio::Chance;
-use crate::base::text::format_count;
+use crate::base::text::{format_count, printable};
 use crate::scenario::Scenario;
 use crate::scenario::document::nearest;
 
-/// Returns the rare paths about which the nodes of a run have asked. Empty if the run has switched on none.
+/// Returns the rare paths about which the nodes of a run have asked.
 pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
     &summary.evidence_table.rare_paths
 }
 
 pub(super) fn record_rare_paths(summary: &mut Summary, switch: Option<&RarePathSwitch>) {
     summary.evidence_table.rare_paths = switch.map(RarePathSwitch::list_uses).unwrap_or_default();
+}
+
+/// Returns the rare paths about which nodes have asked, and which no seed of the scenario takes.
+pub fn list_untried_paths(scenario: &Scenario, summary: &Summary) -> Vec<&'static str> {
+    let never_taken = rare_path_uses(summary).iter().filter(|path| path.chance == Chance::NEVER);
+    never_taken.filter(|_| !scenario.protocol.draws_rare_paths()).map(|path| path.name).collect()
+}
+
+/// Names rare paths that were not tried, and says how to try them. `None` if there are none.
+pub fn describe_untried_paths(names: impl IntoIterator<Item = &'static str>) -> Option<String> {
+    let names = Vec::from_iter(names.into_iter().map(|name| format!("`{}`", printable(name))));
+    let noun = if names.len() == 1 { "path" } else { "paths" };
+    let advice = r#"a hunt draws them, and so does "@rare_paths": "random" in the protocol's settings"#;
+    (!names.is_empty()).then(|| format!("the rare {noun} {} ({advice})", names.join(", ")))
 }
 
 /// Returns a warning for each listed path about which no node has asked, because its name may be misspelt.
@@ -30,7 +44,8 @@ pub(super) fn list_unknown_paths(scenario: &Scenario, summary: &Summary) -> Vec<
     listed.filter(|name| !asked.contains(&name.as_str())).map(describe).collect()
 }
 
-/// Returns the drawn settings of a run and the rare paths that it took, as (label, text).
+/// Returns the drawn settings of a run, the rare paths that it took, and those that a pass has left out, as
+/// (label, text).
 pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {
     let settings = scenario.protocol.list_varied(scenario.seed).into_iter().map(|setting| setting.describe());
     let taken = rare_path_uses(summary).iter().filter(|path| path.taken_count > 0);
@@ -40,6 +55,11 @@ pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'stat
         ("settings", Vec::from_iter(settings).join(" · ")),
         ("rare paths", Vec::from_iter(paths).join(" · ")),
     ];
+    if summary.fingerprint(scenario).is_none() {
+        facts.extend(
+            describe_untried_paths(list_untried_paths(scenario, summary)).map(|text| ("not tried", text)),
+        );
+    }
     facts.retain(|(_, text)| !text.is_empty() && scenario.program.is_none());
     facts
 }

@@ -75,6 +75,10 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
         );
         return Err(ScenarioError::at("", text));
     }
+    // Otherwise each combination would copy the whole lists.
+    for (_, object) in settings.find_objects_with(VARY) {
+        object.put_field(VARY, "[]");
+    }
     for mut number in 0..count {
         let mut combination = settings.clone();
         for ((_, object), values) in combination.find_objects_with(VARY).into_iter().zip(&lists) {
@@ -224,9 +228,11 @@ impl Choice {
     }
 }
 
-/// Returns the switch for a run in which nodes take rare paths up to a time, or `None` if they take none.
-pub(crate) fn to_rare_path_switch(scenario: &Scenario, until: Time) -> Option<RarePathSwitch> {
-    Some(RarePathSwitch::new(scenario.protocol.rare_path_chances()?, scenario.seed, until))
+/// Returns the switch for a run in which nodes may take rare paths up to a time.
+/// If the scenario has none, it still learns their names, so that a pass can say what it has left out.
+pub(crate) fn to_rare_path_switch(scenario: &Scenario, until: Time) -> RarePathSwitch {
+    let chances = scenario.protocol.rare_path_chances().unwrap_or(RarePathChances::Listed(BTreeMap::new()));
+    RarePathSwitch::new(chances, scenario.seed, until)
 }
 
 /// Returns a scenario whose seed draws the rare paths, unless it has chosen them or runs a program.

@@ -5,14 +5,28 @@
 //! and faults at instants without other events, so that a scenario that lists them from the start produces
 //! the same run.
 
+use std::mem::discriminant;
+
 use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
 use super::pending::{Alarm, PackedEvent, ScheduledEvent};
 use super::{Envelope, RunOutcome, Sim};
+use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
+use crate::node::wire::type_of;
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
 use crate::workload::{Entry, EventCollector, Operation};
+
+/// What kind of event was due. It may have been dropped, queued or ignored.
+#[derive(Clone, Copy)]
+pub(super) enum ProcessedEvent {
+    Message { src: NodeId, type_hash: u64 },
+    Timer { type_hash: u64 },
+    Sync(NodeId),
+    Faults,
+    Other,
+}
 
 impl<N: Node, W: EventCollector<EventOf<N>>> ClusterState<N> for Sim<'_, N, W> {
     fn time(&self) -> Time {
@@ -35,6 +49,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// # Panics
     /// If time does not advance, or if a payload cannot be sent over the wire.
     pub fn process_next(&mut self, deadline: Time) -> bool {
+        self.process_next_event(deadline).is_some()
+    }
+
+    /// Like [`process_next`](Sim::process_next), and says what the event was.
+    pub(super) fn process_next_event(&mut self, deadline: Time) -> Option<ProcessedEvent> {
         if let Some(storm) = self.timer_storm() {
             panic!("{storm}");
         }
@@ -50,12 +69,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.bounds.next_check = self.next_transition().min(deadline + Span::from_nanos(1));
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.advance_to(time);
+            let processed = self.classify(event);
             match event.unpack() {
                 Ok((slot, dst)) => self.deliver_slow_path(slot, dst),
                 Err(event) => self.process_event(event),
             }
             self.report_logs();
-            return true;
+            return Some(processed);
         }
         let transition_at = self.next_transition();
         let is_due = transition_at <= deadline;
@@ -64,7 +84,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.apply_fault_transitions(transition_at);
             self.report_logs();
         }
-        is_due
+        is_due.then_some(ProcessedEvent::Faults)
+    }
+
+    fn classify(&self, event: PackedEvent) -> ProcessedEvent {
+        match event.unpack() {
+            Ok((slot, _)) => {
+                let (envelope, message) = self.in_flight.get(slot);
+                ProcessedEvent::Message { src: envelope.src, type_hash: hash_of(&type_of(message)) }
+            }
+            Err(ScheduledEvent::Alarm(slot)) => {
+                ProcessedEvent::Timer { type_hash: hash_of(&discriminant(&self.alarms.get(slot).timer)) }
+            }
+            Err(ScheduledEvent::FinishSync(node)) => ProcessedEvent::Sync(node),
+            Err(_) => ProcessedEvent::Other,
+        }
+    }
+
+    /// Returns whether any operation has not begun or not ended.
+    pub(crate) fn has_unfinished_operations(&self) -> bool {
+        self.clients.has_unfinished()
     }
 
     /// Runs like [`run`](Sim::run), and calls `check` after each recorded event.

@@ -35,6 +35,7 @@ pub use super::disk::DiskFault;
 pub use aimed::{Activity, AimedFault, Outage};
 pub use history::FaultHistory;
 use machine::{BadLookups, ChildKill, ClockStep, FullDisk, NewAddress};
+pub(crate) use nemesis::draw_kind;
 pub use nemesis::{Churn, Nemesis, NemesisKind};
 pub use partition::{DrawnPartition, Group, Partition};
 use program::{node_sets_mut, program_fault};

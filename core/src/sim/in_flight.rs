@@ -38,13 +38,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Reports the messages that have not arrived at the end of the run, in the order of sending.
-    pub(crate) fn report_in_flight(&mut self) {
-        let Some(mut observer) = self.observer.take() else { return };
+    /// Returns the messages that have not arrived, in the order of sending.
+    pub(crate) fn list_undelivered(&self) -> Vec<(Envelope, &dyn Payload)> {
         let mut messages: Vec<(Envelope, &dyn Payload)> = Vec::new();
         self.for_each_undelivered(&mut |envelope, message| messages.push((envelope, message)));
         sort_by_sending(&mut messages);
-        for (envelope, message) in messages {
+        messages
+    }
+
+    /// Reports the messages that have not arrived at the end of the run.
+    pub(crate) fn report_in_flight(&mut self) {
+        let Some(mut observer) = self.observer.take() else { return };
+        for (envelope, message) in self.list_undelivered() {
             observer.report(self.now, TraceEvent::Drop(envelope, Cause::UnderWay, message));
         }
         self.observer = Some(observer);

@@ -4,11 +4,12 @@ use rumormill_core::internal::{Lookahead, with_abandonment};
 
 use crate::base::time::Span;
 use crate::campaign::hunt::{Hunt, MeasuredRun};
+use crate::campaign::plan::event_budget::EventBudget;
 use crate::campaign::plan::planner::separate_steps;
 use crate::campaign::runner::Deadlines;
 use crate::campaign::settings::Settings;
 use crate::failure::Failure;
-use crate::results::pace::RequestLog;
+use crate::results::pace::{Cost, RequestLog};
 use crate::scenario::Scenario;
 use crate::sim::fault::Fault;
 
@@ -19,6 +20,8 @@ pub(super) struct Trial {
     /// Requests per second, unless the user has chosen them.
     pub(super) rate: f64,
     pub(super) fault: Option<Fault>,
+    /// What the run without faults has cost. `None` for that run, and if runs have no budget.
+    pub(super) cost: Option<Cost>,
 }
 
 /// What a trial has shown. `None` if it was cut short.
@@ -59,7 +62,7 @@ impl Trial {
         let mut settings = settings.clone();
         settings.faults.kinds.clear();
         settings.load.time_limit = Some(self.time_limit);
-        settings.load.rate.get_or_insert(self.rate);
+        let rate = *settings.load.rate.get_or_insert(self.rate);
         if self.fault.is_none() {
             separate_steps(&mut settings);
         }
@@ -71,6 +74,9 @@ impl Trial {
         // An upgrade or a fault of --set would be measured, too, and a drawn count may leave out the node.
         let mut scenario = (hunt.load)(&settings)?;
         scenario.faults = Vec::from_iter(self.fault.clone());
+        if let Some(budget) = EventBudget::new(&settings) {
+            budget.apply(&mut scenario, self.cost, rate, self.time_limit.as_secs_f64());
+        }
         if let Some(system) = &mut scenario.system {
             system.draws_counts = false;
         }

@@ -2,8 +2,10 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::time::Duration;
 
 use crate::base::time::Span;
+use crate::test_mode::extend_in_tests;
 
 /// The default of `--budget`.
 pub(crate) const DEFAULT_BUDGET: &str = "60s";
@@ -22,6 +24,20 @@ impl Budget {
 
     pub(crate) fn is_zero(self) -> bool {
         self == Budget::NONE || self == Budget::Time(Span::ZERO)
+    }
+
+    /// Returns its real time, or `None` if it counts runs.
+    pub(crate) fn to_duration(self) -> Option<Duration> {
+        match self {
+            Budget::Time(span) => Some(extend_in_tests(Duration::from_nanos(span.as_nanos()))),
+            Budget::Runs(_) => None,
+        }
+    }
+
+    /// Returns what is left after this much real time, but at least half.
+    pub(crate) fn without(self, spent: Duration) -> Budget {
+        let Budget::Time(span) = self else { return self };
+        Budget::Time(Span::from_nanos(span.as_nanos() - (spent.as_nanos() as u64).min(span.as_nanos() / 2)))
     }
 
     /// Returns the budget for going on: five times as much.

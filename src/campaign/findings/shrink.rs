@@ -30,7 +30,6 @@ use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::subject::Subject;
-use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
 
 /// The options `--budget`, `--jobs` and `--resume`.
@@ -148,10 +147,8 @@ pub(crate) fn search(
     let failing = &explicit.scenario;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
     let reference = default.map(|entry| (entry.protocol, entry.name));
-    let (max_time, max_candidates) = match limits.budget {
-        Budget::Time(span) => (extend_in_tests(Duration::from_nanos(span.as_nanos())), u64::MAX),
-        Budget::Runs(count) => (Duration::MAX, count),
-    };
+    let max_time = limits.budget.to_duration().unwrap_or(Duration::MAX);
+    let max_candidates = if let Budget::Runs(count) = limits.budget { count } else { u64::MAX };
     let started_at = Cell::new(now());
     let status = StatusLine::new(progress);
     let mut keep_going = |smallest: &Scenario| {

@@ -96,6 +96,16 @@ impl<'a> Journal<'a> {
         }
     }
 
+    /// Like [`store_unfinished`](Journal::store_unfinished), with the failure of a run that will never end.
+    pub(super) fn store_with(&self, finding: Finding) {
+        let Some(folder) = self.hunt.folder else { return };
+        let mut result = self.to_unfinished_result();
+        result.tally.runs += 1;
+        result.tally.failed_runs += 1;
+        result.add_failures(vec![finding]);
+        _ = stored_hunt::store(result, folder);
+    }
+
     pub(super) fn count(&mut self, run: MeasuredRun) {
         self.uncounted.retain(|other| other.outcome.seed != run.outcome.seed);
         add_run(&mut self.result, &run);

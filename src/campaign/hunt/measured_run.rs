@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, WarningTopic, lock_driver, with_abandonment,
+    DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, WarningTopic,
+    lock_driver, with_abandonment,
 };
 
 use super::repetition::Repetition;
@@ -15,9 +16,10 @@ use crate::campaign::findings::failing_run::ObservedRun;
 use crate::campaign::findings::save::with_identity;
 use crate::campaign::findings::shrink::ScenarioRun;
 use crate::campaign::known::Sorter;
+use crate::campaign::plan::event_budget::is_used_up;
 use crate::campaign::plan::{Plan, PlannedRun};
 use crate::campaign::settings::NodeKind;
-use crate::campaign::strategies::stress;
+use crate::campaign::strategies::{stress, walks};
 use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
 use crate::results::pace::RequestLog;
@@ -40,6 +42,8 @@ pub(crate) struct MeasuredRun {
     pub(crate) spins: bool,
     /// Whether too few requests have succeeded for a verdict, or the nemesis has had no time for a fault.
     pub(crate) is_too_small: bool,
+    /// Whether a program has used up the events that the hunt allows it.
+    pub(crate) is_out_of_events: bool,
     /// Its new failures.
     pub(crate) failures: Vec<FailedRun>,
     /// Whether it has any failure, even a known one.
@@ -76,6 +80,9 @@ impl MeasuredRun {
             }
         }
 
+        for failure in &mut run.failures {
+            failure.walk.clone_from(&planned.failing_walk);
+        }
         if run.strategy == stress::NAME {
             // Its many successes would hide that the runs with faults have hardly any.
             run.reach.requests = 0;
@@ -136,6 +143,11 @@ impl MeasuredRun {
         }
         let mut outcome = RunOutcome::new(scenario, summary);
         outcome.excuse_drawn_faults(scenario, summary, drawn_count);
+        reach.walks = planned.walk_count;
+        if strategy == walks::NAME {
+            // A walk is meant to leave most of its few requests without a result.
+            outcome.warnings.retain(|warning| warning.kind.topic == WarningTopic::Nodes);
+        }
 
         #[cfg(unix)]
         let spins = summary.problems.iter().any(crate::process::is_spin);
@@ -155,6 +167,7 @@ impl MeasuredRun {
             busiest,
             spins,
             is_too_small,
+            is_out_of_events: false,
             failures: Vec::new(),
             diverged: None,
         }
@@ -239,13 +252,22 @@ fn measure(
     let mut counter = new_counter(scenario);
     let mut observers = MultiObserver(vec![&mut recorder, &mut counter]);
     observers.0.extend(log.map(|log| log as &mut dyn Observer));
-    let summary = subject.protocol.run_steered(scenario, &steering, &mut observers);
+    let mut summary = subject.protocol.run_steered(scenario, &steering, &mut observers);
+    let is_out_of_events = sorter.has_event_budget && subject.program.is_some() && is_used_up(&summary);
+    if is_out_of_events {
+        summary.verdict = Verdict::Unknown;
+        summary.problems[0].text += ". The hunt has chosen this limit; use --latency, or --set max_events=N";
+    }
 
     let mut run = MeasuredRun::new(planned, &steering, &summary, counter);
+    run.is_out_of_events = is_out_of_events;
     if run.has_failed && !has_cancelled() {
         let mut explicit = recorder.finish(scenario, Some(&summary));
         if !planned.scripts.is_empty() {
             explicit.scenario.faults.clone_from(&summary.faults);
+        }
+        if sorter.has_event_budget && !is_used_up(&summary) {
+            explicit.scenario.max_events = DEFAULT_MAX_EVENTS;
         }
         // A failure that was found in time counts, however long the runs take that sort it.
         with_abandonment(|| false, || run.add_failures(sorter, &explicit, &summary));

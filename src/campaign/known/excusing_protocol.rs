@@ -34,7 +34,10 @@ enum Excused {
 
 /// Returns the subject with a protocol that excuses known failures, if its system file has any.
 pub(crate) fn excuse_known_failures(subject: Subject) -> Subject {
-    wrap(Sorter { subject, substitute: CrashSubstitute::Nothing }, Excused::OtherFailures)
+    wrap(
+        Sorter { subject, substitute: CrashSubstitute::Nothing, has_event_budget: false },
+        Excused::OtherFailures,
+    )
 }
 
 /// Returns the subject with which a new failure is shrunk: a candidate that an entry may accept passes.

@@ -7,6 +7,7 @@ use rumormill_core::internal::FaultScope;
 use rumormill_core::internal::script::{Absence, Arrival, StepEvent, Transport, UsualTask};
 
 use super::deal::Size;
+use super::event_budget::EventBudget;
 use super::{Basis, kinds, to_scope};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -81,7 +82,7 @@ pub(in crate::campaign) struct Planner<'a> {
 /// Lets a fault come between any two steps of the runs with these settings, as far as they are open.
 pub(in crate::campaign) fn separate_steps(settings: &mut Settings) {
     settings.separates_changes = true;
-    if matches!(settings.nodes, NodeKind::Rust) && settings.scenario_file.is_none() {
+    if matches!(settings.nodes, NodeKind::Rust) && settings.is_latency_open() {
         settings.network.mean_latency.get_or_insert(STEP_LATENCY);
     }
 }
@@ -279,7 +280,6 @@ impl<'a> Planner<'a> {
     pub(in crate::campaign) fn require_open_load(&self) -> Result<(), Refusal> {
         require(self.given.workload != command::NAME, Refusal::System("the command is one long request"))?;
         self.require_open_length()?;
-        require(self.given.scenario_file.is_none(), Refusal::Choice("a scenario file is given"))?;
         require(self.largest().faults.is_empty(), Refusal::Choice("each run has an upgrade"))
     }
 
@@ -319,7 +319,15 @@ impl<'a> Planner<'a> {
         let interval = *settings.faults.interval.get_or_insert(self.basis.unit);
         let default_delay = Span::from_nanos((interval.as_nanos() / 2).min(time_limit.as_nanos() / 8));
         let delay = *settings.faults.delay.get_or_insert(default_delay);
-        let scenario = (self.hunt.load)(&settings)?;
+        let mut scenario = (self.hunt.load)(&settings)?;
+        if let Some(budget) = EventBudget::new(&settings) {
+            budget.apply(
+                &mut scenario,
+                Some(self.measured.calm.measure_cost()),
+                rate,
+                time_limit.as_secs_f64(),
+            );
+        }
         let delay = scenario.nemesis.as_ref().map_or(delay, |nemesis| nemesis.delay);
         Ok(TimedScenario { scenario, time_limit, delay, rate })
     }
@@ -337,7 +345,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Like [`load`](Planner::load), but a fault can come between any two steps.
-    pub(super) fn load_with_steps(
+    pub(in crate::campaign) fn load_with_steps(
         &self,
         mut settings: Settings,
         time_limit: Span,

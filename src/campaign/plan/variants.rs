@@ -23,25 +23,31 @@ const LOADS: [(f64, f64); 4] = [(0.125, 1.5), (0.125, 1.5), (0.5, 1.0), (4.0, 0.
 
 /// Returns the variants, which have their nemesis. There are none for programs.
 pub(super) fn list_variants(planner: &Planner<'_>) -> Vec<TimedScenario> {
-    if !matches!(planner.given.nodes, NodeKind::Rust) || planner.require_open_load().is_err() {
+    // What `--set` adds may need the usual settings, and so may a share of successes.
+    let given = &planner.given;
+    if !matches!(given.nodes, NodeKind::Rust)
+        || !given.replaced_keys.is_empty()
+        || given.load.availability.is_some()
+    {
         return Vec::new();
     }
     let mut variants = Vec::new();
-    for node_count in NODE_COUNTS {
-        for latency in [None, Some(LATENCY_UNITS)] {
-            for (rate_factor, length_factor) in LOADS {
-                let mut settings = planner.given.clone();
-                settings.node_count.get_or_insert(node_count);
-                // Only nodes that must survive slow links get a latency near their timeouts.
-                if planner.basis.kinds.contains(&NemesisKind::Slow) {
-                    let drawn = latency.map(|units| scale(planner.basis.unit, units));
-                    settings.network.mean_latency = settings.network.mean_latency.or(drawn);
-                }
+    // Only nodes that must survive slow links get a latency near their timeouts.
+    let has_long_latency = given.is_latency_open() && planner.basis.kinds.contains(&NemesisKind::Slow);
+    let long_latency = has_long_latency.then(|| scale(planner.basis.unit, LATENCY_UNITS));
+    let loads =
+        if given.load.rate.is_some() && given.load.time_limit.is_some() { &LOADS[..1] } else { &LOADS };
+    for node_count in given.node_count.as_ref().map_or(&NODE_COUNTS[..], std::slice::from_ref) {
+        for latency in std::iter::once(given.network.mean_latency).chain(long_latency.map(Some)) {
+            for (rate_factor, length_factor) in loads {
+                let mut settings = given.clone();
+                settings.node_count = Some(*node_count);
+                settings.network.mean_latency = latency;
                 let seconds = (planner.time_limit.as_secs_f64() * length_factor).ceil();
+                let time_limit = given.load.time_limit.unwrap_or(Span::from_secs(seconds as u64));
                 let rate = planner.choose_rate(rate_factor * planner.rate);
                 // The settings of a protocol may need more nodes, and a delay a longer run.
-                variants
-                    .extend(planner.load_with_steps(settings, Span::from_secs(seconds as u64), rate).ok());
+                variants.extend(planner.load_with_steps(settings, time_limit, rate).ok());
             }
         }
     }

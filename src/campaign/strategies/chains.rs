@@ -14,10 +14,10 @@ struct ChainedFaults {
     timed: TimedScenario,
     absences: Vec<Absence>,
     replicas: Vec<NodeId>,
-    share: u32,
 }
 
 pub(super) fn offer(planner: &Planner<'_>) -> Offer {
+    require(!matches!(planner.given.nodes, NodeKind::Rust), Refusal::System("walks take their place"))?;
     let absences = planner.list_absences();
     require(!absences.is_empty(), Refusal::System("no fault of the hunt takes a node away"))?;
     require(planner.largest().nodes > 1, Refusal::System("there is only one node"))?;
@@ -30,18 +30,16 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     if replicas.is_empty() {
         replicas = (0..planner.largest().nodes).map(NodeId).collect();
     }
-    // Nodes in one process make hundreds of runs in a second, so they can afford the depth.
-    let share = if matches!(planner.given.nodes, NodeKind::Rust) { 12 } else { 2 };
-    Ok(Box::new(ChainedFaults { timed, absences, replicas, share }))
+    Ok(Box::new(ChainedFaults { timed, absences, replicas }))
 }
 
 impl Strategy for ChainedFaults {
     fn share(&self) -> u32 {
-        self.share
+        2
     }
 
     fn to_run(&self, basis: &Basis, _: &dyn Protocol, turn: Turn) -> PlannedRun {
-        let mut run = basis.begin_variant(&self.timed, turn.seed, Size::Short);
+        let mut run = basis.begin(&self.timed, turn.seed, Size::Short);
         let members = run.scenario.members();
         let chains = Chains {
             absences: self.absences.clone(),

@@ -13,7 +13,6 @@ use crate::base::time::Span;
 use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::{Planner, TimedScenario};
 use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::settings::NodeKind;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::run::Protocol;
 
@@ -31,7 +30,6 @@ struct Failovers {
     /// Each is listed as often as it should be drawn.
     absences: Vec<Absence>,
     unit: Span,
-    share: u32,
 }
 
 pub(super) fn offer(planner: &Planner<'_>) -> Offer {
@@ -63,8 +61,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     if let Some(system) = &mut timed.scenario.system {
         system.separate_changes = false;
     }
-    let share = if matches!(planner.given.nodes, NodeKind::Rust) { 6 } else { 14 };
-    Ok(Box::new(Failovers { timed, replicas, absences, unit: planner.basis.unit, share }))
+    Ok(Box::new(Failovers { timed, replicas, absences, unit: planner.basis.unit }))
 }
 
 impl Failovers {
@@ -98,7 +95,7 @@ impl Failovers {
 
 impl Strategy for Failovers {
     fn share(&self) -> u32 {
-        self.share
+        14
     }
 
     fn to_run(&self, basis: &Basis, _: &dyn Protocol, turn: Turn) -> PlannedRun {

@@ -1,6 +1,6 @@
 //! The part of an exploration's result that says what was not tried, as text and as JSON.
 
-use rumormill_core::internal::can_crash_in_recovery;
+use rumormill_core::internal::{can_crash_in_recovery, describe_untried_paths, list_untried_paths};
 use serde_json::{Value, json};
 
 use super::ExploreScope;
@@ -25,6 +25,8 @@ pub(super) enum Omission {
     ProgramDiskStates,
     /// A crash of a node that has restarted.
     Recovery,
+    /// The rare paths that the scenario does not take, in words.
+    RarePaths(String),
 }
 
 /// Lists what an exploration left out.
@@ -49,6 +51,11 @@ pub(super) fn list(scope: &ExploreScope<'_>, results: &ExploreResults) -> Vec<Om
             omissions.push(Omission::Recovery);
         }
     }
+    if program_of(loaded).is_none() && base.program.is_none() && !interrupt.is_set() {
+        let _quiet = QuietPanics::begin();
+        let untried = list_untried_paths(base, &loaded.protocol().run_for(base, &[]));
+        omissions.extend(describe_untried_paths(untried).map(Omission::RarePaths));
+    }
     omissions.extend(results.left_out(bounds).into_iter().map(Omission::Search));
     omissions
 }
@@ -61,12 +68,14 @@ impl Omission {
             Omission::DiskPoints(_) => "disk_points",
             Omission::ProgramDiskStates => "program_disk_states",
             Omission::Recovery => "crash_in_recovery",
+            Omission::RarePaths(_) => "rare_paths",
         }
     }
 
     fn describe(&self) -> String {
         match self {
             Omission::Search(left_out) => left_out.to_string(),
+            Omission::RarePaths(text) => text.clone(),
             Omission::OtherShards => "the runs of the other shards".to_owned(),
             Omission::DiskPoints(engine) => format!(
                 "outages at syncs and writes, which engine {engine} did not try; if the nodes sync, explore again with another --out DIR"

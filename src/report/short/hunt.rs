@@ -200,6 +200,13 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
     let idle =
         join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
     let mut rows = Vec::from_iter((!faults.is_empty()).then(|| Row::text("tried", &tried)));
+    if reach.walks > 0 {
+        let walks = format_count(reach.walks, "short run");
+        rows.push(Row::text(
+            "walks",
+            &format!("{walks} with dense faults, besides the runs that are counted here"),
+        ));
+    }
     rows.extend(list_steps(reach));
     if let Some(count) = result.count_runs_for_steps() {
         rows.push(Row::text("", &format!("all steps of requests and timers need about {count} runs")));

@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
+use rumormill_core::internal::describe_untried_paths;
+
 use super::known::NOTHING_TO_JUDGE;
 use super::pass::Pass;
 use super::{describe_cost, describe_subject, format_figure};
@@ -138,6 +140,8 @@ impl SeedsReport<'_> {
             Vec::from_iter(self.scenario.shares_random_graph().then(|| Row::text("note", SHARED_GRAPH)));
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
+        let untried = describe_untried_paths(self.results.tally.untried_paths.iter().copied());
+        rows.extend(untried.map(|text| Row::text("not tried", &text)));
         rows.extend(
             self.columns
                 .iter()

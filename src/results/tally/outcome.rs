@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects};
+use rumormill_core::internal::{
+    FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects, list_untried_paths,
+};
 
 use super::KnownTally;
 use crate::base::hash::IndexMap;
@@ -32,6 +34,7 @@ pub(crate) struct RunOutcome {
     /// The faults that took effect.
     pub(crate) fault_groups: BTreeSet<FaultGroup>,
     pub(crate) coverage: FaultCoverage,
+    pub(crate) untried_paths: Vec<&'static str>,
 }
 
 /// The reason for a failure, or for an unknown verdict.
@@ -110,6 +113,7 @@ impl RunOutcome {
             fault_kinds,
             fault_groups,
             coverage: fault_coverage(summary, scenario),
+            untried_paths: list_untried_paths(scenario, summary),
         }
     }
 

@@ -68,11 +68,11 @@ fn a_write_survives_any_two_faults() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(100))]
 
-    /// The faults in storm.json react to what the nodes do, and also hit their syncs.
+    /// Most cases make many short runs, with dense faults of the kinds that storm.json lists.
     ///
     /// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
     #[test]
-    fn no_storm_fails(storm in storms::<MyNode>(include_str!("../storm.json"))) {
+    fn no_storm_fails(storm in storms::<MyNode>(include_str!("../storm.json")).with_walks()) {
         // The verdict is unknown in the rare storm in which no request succeeds.
         prop_assert_ne!(storm.run().verdict, Verdict::Fail);
     }

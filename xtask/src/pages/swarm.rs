@@ -3,14 +3,11 @@
 
 use std::fmt::Write as _;
 
+use bugs::raft::{BUGS, Bug, Raft};
 use rayon::prelude::*;
 use rumormill::run::{of, read};
 use rumormill::workload::Verdict;
 use serde_json::{Value, json};
-
-pub(super) mod raft;
-
-use raft::{BUGS, Bug, Raft};
 
 use super::{Generated, Scale, committed};
 

@@ -68,8 +68,14 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'_, '_, 'a, N, W> {
         if problem.is_some() || matches!(outcome, Ok(RunOutcome::MaxEvents(_))) {
             return None;
         }
-        *problem = RunEnd { outcome, handler: sim.handler_status(), now: sim.now(), max_events: MAX_EVENTS }
-            .into_problem();
+        *problem = RunEnd {
+            messages: Vec::new(),
+            outcome,
+            handler: sim.handler_status(),
+            now: sim.now(),
+            max_events: MAX_EVENTS,
+        }
+        .into_problem();
         problem.is_none().then_some(())
     }
 }

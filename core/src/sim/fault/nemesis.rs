@@ -356,7 +356,7 @@ fn draw_nodes(members: &Members, stream: &mut Stream, draw_size: impl Fn(&mut St
 }
 
 /// Draws one fault of this kind: the nodes that it affects, and its parameters.
-pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
+pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
     let pick_up_to =
         |stream: &mut Stream, max: u64| draw_nodes(members, stream, |stream| 1 + stream.below(max.max(1)));
     let third = u64::from(members.id_count()) / 3;

@@ -14,7 +14,7 @@ use crate::liars::{
     Liar, broadcast, counter, counter_retries, counter_service, echo_ids, g_set, kafka, lin_kv, membership,
     txn,
 };
-use crate::pages::swarm::raft::{Bug, Raft};
+use bugs::raft::{Bug, Raft};
 
 /// Number of seeds among which a failing one is looked for.
 const MAX_SEEDS: u64 = 200;

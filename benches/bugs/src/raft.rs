@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 const MAX_BATCH: usize = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
-pub(crate) enum Bug {
+pub enum Bug {
     ForgetsVote,
     CountsOldVotes,
     VotesByLength,
@@ -26,7 +26,7 @@ pub(crate) enum Bug {
     KeepsCalls,
 }
 
-pub(crate) const BUGS: [(Bug, &str); 10] = [
+pub const BUGS: [(Bug, &str); 10] = [
     (Bug::ForgetsVote, "a node forgets its vote in a crash"),
     (Bug::CountsOldVotes, "a candidate counts votes of earlier terms"),
     (Bug::VotesByLength, "a voter compares logs only by length"),
@@ -40,19 +40,19 @@ pub(crate) const BUGS: [(Bug, &str); 10] = [
 ];
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Config {
+pub struct Config {
     bug: Option<Bug>,
 }
 
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-pub(crate) struct Entry {
+pub struct Entry {
     term: u64,
     request: Request,
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Message {
+pub enum Message {
     RequestVote { term: u64, last_term: u64, length: usize },
     Vote { term: u64 },
     Append { term: u64, start: usize, previous_term: u64, entries: Vec<Entry>, commit: usize },
@@ -61,7 +61,7 @@ pub(crate) enum Message {
 }
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(crate) struct Disk {
+pub struct Disk {
     term: u64,
     vote: Option<NodeId>,
     log: Vec<Entry>,
@@ -82,7 +82,7 @@ enum Role {
 }
 
 #[derive(Default)]
-pub(crate) struct Raft {
+pub struct Raft {
     bug: Option<Bug>,
     disk: Disk,
     role: Role,

@@ -1,0 +1,11 @@
+//! Protocols with bugs that can be switched on, and the harness with which hunts are compared.
+//!
+//! The search was tuned on `raft`, `paxos` and `members`. The bugs in `unseen` were planted without sight of
+//! it.
+
+pub mod harness;
+pub mod members;
+pub mod paxos;
+pub mod raft;
+mod store;
+pub mod unseen;

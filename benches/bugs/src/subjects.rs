@@ -1,0 +1,84 @@
+//! The protocols of the benchmark, each with its scenario and its bugs.
+
+use bugs::members::Members;
+use bugs::paxos::Paxos;
+use bugs::raft::Raft;
+use bugs::unseen::abd::Abd;
+use bugs::unseen::delta_set::DeltaSet;
+use bugs::unseen::log_counter::LogCounter;
+use bugs::unseen::viewstamped::Viewstamped;
+use rumormill::node::Node;
+use rumormill::protocol::Protocols;
+use rumormill::run::{Protocol, of};
+use rumormill::scenario::Scenario;
+use rumormill::strategy::{Storms, storms};
+use rumormill::workload::Workload;
+use serde_json::{Value, json};
+
+/// The name that stands for a protocol without any bug.
+pub(crate) const NO_BUG: &str = "none";
+
+/// A protocol with one scenario, and the bugs that are hunted with it.
+pub(crate) struct Subject {
+    /// The name of its file in scenarios/.
+    pub(crate) name: &'static str,
+    pub(crate) bugs: Vec<&'static str>,
+    pub(crate) protocol: &'static dyn Protocol,
+    pub(crate) harness: fn(&Scenario, u64, &dyn Fn() -> bool) -> bool,
+    pub(crate) storms: fn(&str) -> Storms,
+}
+
+fn subject<N: Node<Workload: Workload>>(name: &'static str, bugs: &'static str) -> Subject {
+    Subject {
+        name,
+        bugs: bugs.split_whitespace().collect(),
+        protocol: of::<N>(),
+        harness: bugs::harness::search::<N>,
+        storms: storms::<N>,
+    }
+}
+
+pub(crate) fn list_subjects() -> Vec<Subject> {
+    vec![
+        subject::<Raft>(
+            "raft",
+            "ForgetsVote CountsOldVotes VotesByLength AcksBeforeSync FollowsOldLeader SkipsTermCheck
+             AlwaysTruncates CommitsOldTerms ReadsLocally KeepsCalls",
+        ),
+        subject::<Members>("members-4", "ChangesTooEarly"),
+        subject::<Members>("members-5", "OverlapsChanges KeepsDiscardedVoters"),
+        subject::<Paxos>(
+            "paxos-3",
+            "TakesFirstValue KeepsOldBallot RestartRaisesBallots RestartLowersPromise",
+        ),
+        // Among three nodes this bug does no harm.
+        subject::<Paxos>("paxos-5", "AcceptsWithoutPromise"),
+        subject::<DeltaSet>("delta-set", "ClampsToBuffer AcksKnownEarly"),
+        subject::<LogCounter>("log-counter", "KeepsGeneration RepairsListedLogs RetiresGenerations"),
+        subject::<Abd>("abd", "RetriesFromStart DefersIncarnation"),
+        subject::<Viewstamped>("viewstamped", "RestartsAsNormal JoinsByTruncating RepeatsStartView"),
+    ]
+}
+
+pub(crate) fn list_protocols() -> Protocols {
+    rumormill::protocol::all()
+        .and::<Raft>("raft")
+        .and::<Members>("members")
+        .and::<Paxos>("paxos")
+        .and::<DeltaSet>("delta-set")
+        .and::<LogCounter>("log-counter")
+        .and::<Abd>("abd")
+        .and::<Viewstamped>("viewstamped")
+}
+
+impl Subject {
+    /// Returns the text of its scenario, with a bug switched on.
+    pub(crate) fn to_scenario_text(&self, bug: &str) -> crate::Result<String> {
+        let path = format!("{}/scenarios/{}.json", env!("CARGO_MANIFEST_DIR"), self.name);
+        let mut scenario: Value = serde_json::from_slice(&std::fs::read(path)?)?;
+        for settings in scenario["protocol"].as_object_mut().into_iter().flat_map(|map| map.values_mut()) {
+            settings["bug"] = json!((bug != NO_BUG).then_some(bug));
+        }
+        Ok(scenario.to_string())
+    }
+}

@@ -1,0 +1,39 @@
+//! Each bug of the benchmark can be reached: a run fails with it, and passes without it.
+
+use std::process::Command;
+
+use serde_json::Value;
+use support::{CommandOutput, Workspace};
+
+mod unseen;
+
+/// The files in failures/ are shrunk finds, one for each bug on which the search was tuned.
+#[test]
+fn each_saved_failure_needs_its_bug() {
+    let files = Vec::from_iter(std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/failures")).unwrap());
+    assert_eq!(files.len(), 18);
+    for path in files.into_iter().map(|file| file.unwrap().path()) {
+        let mut scenario: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        scenario.as_object_mut().unwrap().remove("expect");
+        assert_eq!(run(&scenario).code, 1, "{path:?}");
+
+        let settings = scenario["protocol"].as_object_mut().unwrap().values_mut().next().unwrap();
+        assert_eq!(settings["bug"].take(), path.file_stem().unwrap().to_str().unwrap());
+        let correct = run(&scenario);
+        // A run in which no request succeeds has no verdict.
+        assert!([0, 2].contains(&correct.code), "{path:?}: {correct:?}");
+    }
+}
+
+#[test]
+fn a_hunt_and_a_property_test_find_figure_8() {
+    let options = "measure CommitsOldTerms --columns hunt,test --seeds 1 --seconds 100".split(' ');
+    let output = CommandOutput::new(Command::new(env!("CARGO_BIN_EXE_bugs")).args(options).output().unwrap());
+    assert!(output.stdout.contains("CommitsOldTerms") && !output.stdout.contains("miss"), "{output:?}");
+}
+
+fn run(scenario: &Value) -> CommandOutput {
+    let workspace = Workspace::with("s.json", scenario.to_string());
+    let mut command = Command::new(env!("CARGO_BIN_EXE_bugs"));
+    CommandOutput::new(command.args(["run", "s.json"]).current_dir(workspace.path("")).output().unwrap())
+}

@@ -1,0 +1,232 @@
+//! What a turn of a walk can do, and the faults that accompany a whole walk.
+//! All are plain faults, of kinds that the scenario allows.
+
+use super::Walks;
+use super::style::{draw_between, draw_share};
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::ratio::Chance;
+use crate::base::rng::Stream;
+use crate::sim::fault::{DiskFault, FaultKind, Group, NemesisKind, Outage, Partition, draw_kind};
+use crate::sim::network::{Latency, LinkOverride};
+use crate::sim::script::scale;
+
+/// The share of walks that have each kind of fault throughout.
+const BACKGROUND_SHARE: f64 = 0.3;
+
+/// What a turn does. It mostly hits the node of its step, or the sender of that step's message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Move {
+    /// Replaces the partition by another one, or by none.
+    Split,
+    Cut,
+    Hold,
+    /// Loses and repeats many messages of some links.
+    Garble,
+    /// Lets the messages of some links take so long that later ones overtake them.
+    Delay,
+    /// Takes a node down, and starts it at once.
+    Restart(Outage),
+    RestartAll(Outage),
+    TakeDown(Outage),
+    Wipe,
+    Pause,
+    Suspend,
+    /// Pauses all other nodes until a timer fires, so that any node can win a race.
+    AwaitTimer,
+    SlowSync,
+    /// Replaces a fault that the nemesis could draw.
+    Drawn(NemesisKind),
+    /// Sends several requests.
+    Burst,
+}
+
+/// When the fault of a move ends, unless the walk ends first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    AtOnce,
+    AtSomeTurn,
+    /// When the same move is made again.
+    WhenReplaced,
+    AtTimer,
+}
+
+/// The nodes that a move is about.
+#[derive(Clone, Copy)]
+pub(super) struct Targets {
+    pub(super) node: NodeId,
+    /// Another node, if there is any.
+    pub(super) peer: NodeId,
+}
+
+impl Move {
+    /// Returns the faults that these kinds allow among so many nodes.
+    pub(super) fn list_allowed(kinds: &[NemesisKind], node_count: usize) -> Vec<Move> {
+        let of_kind = |kind: &NemesisKind| match *kind {
+            NemesisKind::Partition => vec![Move::Split, Move::Cut, Move::Hold],
+            NemesisKind::Flaky => vec![Move::Garble],
+            NemesisKind::Slow => vec![Move::Delay],
+            NemesisKind::Crash => vec![Move::Restart(Outage::Crash), Move::TakeDown(Outage::Crash)],
+            NemesisKind::Kill => vec![Move::Restart(Outage::Kill), Move::TakeDown(Outage::Kill)],
+            NemesisKind::CrashAll => vec![Move::RestartAll(Outage::Crash)],
+            NemesisKind::KillAll => vec![Move::RestartAll(Outage::Kill)],
+            NemesisKind::Wipe => vec![Move::Wipe],
+            NemesisKind::Pause => vec![Move::Pause, Move::AwaitTimer],
+            NemesisKind::Suspend => vec![Move::Suspend],
+            NemesisKind::SlowSync => vec![Move::SlowSync],
+            kind @ (NemesisKind::Skew | NemesisKind::Disk) => vec![Move::Drawn(kind)],
+            // The others are for programs, or have a schedule of their own.
+            _ => Vec::new(),
+        };
+        let moves = kinds.iter().flat_map(of_kind);
+        moves.filter(|allowed| node_count > 1 || !allowed.needs_peer()).collect()
+    }
+
+    /// Returns the weights of which a walk draws one for this move.
+    pub(super) fn list_weights(self) -> &'static [usize] {
+        match self {
+            // Most bugs of replication need these.
+            Move::Split => &[0, 1, 4, 4, 5, 8],
+            Move::Restart(_) => &[0, 0, 1, 4, 5, 8],
+            // These slow a cluster down more often than they mislead it.
+            Move::Garble | Move::Delay | Move::Pause | Move::Suspend => &[0, 0, 0, 0, 1, 3],
+            _ => &[0, 0, 1, 4],
+        }
+    }
+
+    fn needs_peer(self) -> bool {
+        matches!(self, Move::Split | Move::Cut | Move::Hold | Move::Garble | Move::Delay | Move::AwaitTimer)
+    }
+
+    pub(super) fn ending(self) -> Ending {
+        match self {
+            Move::Restart(_) | Move::RestartAll(_) | Move::Wipe | Move::Burst => Ending::AtOnce,
+            Move::Split | Move::Drawn(_) => Ending::WhenReplaced,
+            Move::AwaitTimer => Ending::AtTimer,
+            Move::Cut
+            | Move::Hold
+            | Move::Garble
+            | Move::Delay
+            | Move::TakeDown(_)
+            | Move::Pause
+            | Move::Suspend
+            | Move::SlowSync => Ending::AtSomeTurn,
+        }
+    }
+
+    /// Draws the fault of the move. `None` for requests, and for a split that only heals.
+    pub(super) fn draw_fault(
+        self,
+        walks: &Walks,
+        targets: Targets,
+        stream: &mut Stream,
+    ) -> Option<FaultKind> {
+        let Targets { node, peer } = targets;
+        let own = || NodeSet::from_nodes([node]);
+        Some(match self {
+            Move::Split => {
+                let side = match stream.below(4) {
+                    0 | 1 => own(),
+                    2 => walks.select(|other| other == node || other == peer),
+                    _ => walks.select(|other| other == node || stream.below(2) == 0),
+                };
+                let rest =
+                    Some(walks.select(|other| !side.contains(other))).filter(|rest| !rest.is_empty())?;
+                FaultKind::Partition(Partition::Groups(vec![Group::Nodes(side), Group::Nodes(rest)]))
+            }
+            Move::Cut => {
+                let [from, to] = draw_links(walks, targets, stream);
+                FaultKind::Cut { from, to }
+            }
+            Move::Hold => {
+                let [from, to] = draw_links(walks, targets, stream);
+                FaultKind::Hold { from, to }
+            }
+            Move::Garble => {
+                let [from, to] = draw_links(walks, targets, stream).map(Some);
+                let half = Chance::new(0.5);
+                FaultKind::Link(LinkOverride {
+                    from,
+                    to,
+                    loss: half,
+                    duplicate: half,
+                    ..LinkOverride::default()
+                })
+            }
+            Move::Delay => {
+                let [from, to] = draw_links(walks, targets, stream).map(Some);
+                let latency = Some(to_latency(walks, draw_between(0.3, 3.0, stream)));
+                // A copy that comes much later is a danger of its own.
+                let has_copies = walks.kinds.contains(&NemesisKind::Flaky) && stream.below(2) == 0;
+                let duplicate = has_copies.then_some(Chance::ALWAYS);
+                FaultKind::Link(LinkOverride { from, to, latency, duplicate, ..LinkOverride::default() })
+            }
+            Move::Restart(outage) | Move::TakeDown(outage) => to_outage(outage, own()),
+            Move::RestartAll(outage) => to_outage(outage, walks.select(|_| true)),
+            Move::Wipe => FaultKind::Wipe(own()),
+            Move::Pause => FaultKind::Pause(own()),
+            Move::Suspend => FaultKind::Suspend(own()),
+            Move::AwaitTimer => {
+                let awake = stream.pick_one(&[node, peer]);
+                FaultKind::Pause(walks.select(|other| other != awake))
+            }
+            Move::SlowSync => to_slow_sync(walks, own(), draw_between(0.05, 0.5, stream)),
+            Move::Drawn(kind) => draw_kind(kind, &walks.scenario.members(), stream),
+            Move::Burst => return None,
+        })
+    }
+}
+
+impl Walks {
+    fn select(&self, mut is_wanted: impl FnMut(NodeId) -> bool) -> NodeSet {
+        NodeSet::from_nodes(self.nodes.iter().copied().filter(|node| is_wanted(*node)))
+    }
+}
+
+/// Draws the faults that last for a whole walk.
+pub(super) fn draw_background(walks: &Walks, stream: &mut Stream) -> Vec<FaultKind> {
+    let mut draw_if = |needed: Move, low: f64, high: f64| {
+        let has_fault = walks.moves.contains(&needed) && draw_share(stream) < BACKGROUND_SHARE;
+        has_fault.then(|| draw_between(low, high, stream))
+    };
+    let links = LinkOverride {
+        latency: draw_if(Move::Delay, 0.005, 0.15).map(|units| to_latency(walks, units)),
+        loss: draw_if(Move::Garble, 0.05, 0.5).and_then(Chance::new),
+        duplicate: draw_if(Move::Garble, 0.05, 0.5).and_then(Chance::new),
+        ..LinkOverride::default()
+    };
+    let slow_syncs =
+        draw_if(Move::SlowSync, 0.01, 0.2).map(|units| to_slow_sync(walks, walks.select(|_| true), units));
+    (links != LinkOverride::default())
+        .then_some(FaultKind::Link(links))
+        .into_iter()
+        .chain(slow_syncs)
+        .collect()
+}
+
+/// Draws the senders and the receivers: one link, or all links from or to the node.
+fn draw_links(walks: &Walks, Targets { node, peer }: Targets, stream: &mut Stream) -> [NodeSet; 2] {
+    let own = NodeSet::from_nodes([node]);
+    match stream.below(4) {
+        0 | 1 => [own, NodeSet::from_nodes([peer])],
+        2 => [own, walks.select(|other| other != node)],
+        _ => [walks.select(|other| other != node), own],
+    }
+}
+
+/// Returns a latency of up to so many units. It is bounded, so that no message arrives while the nodes
+/// settle.
+fn to_latency(walks: &Walks, units: f64) -> Latency {
+    let max = scale(walks.unit, units).min(walks.max_latency);
+    Latency::Uniform { min: scale(max, 0.01), max }
+}
+
+fn to_slow_sync(walks: &Walks, nodes: NodeSet, units: f64) -> FaultKind {
+    FaultKind::Disk(DiskFault { nodes, sync: Some(to_latency(walks, units)), fails: false })
+}
+
+fn to_outage(outage: Outage, nodes: NodeSet) -> FaultKind {
+    match outage {
+        Outage::Crash => FaultKind::Crash(nodes),
+        Outage::Kill => FaultKind::Kill(nodes),
+    }
+}
