@@ -122,7 +122,7 @@ fn a_pass_names_the_rare_paths_that_it_has_not_tried() {
     for line in [
         "run x.json",
         "test -w echo -p cached-echo --time-limit 1 --seeds 0..3",
-        "explore x.json --deviations 1 --kinds lose",
+        "explore x.json --deviations 1 --kinds pause",
     ] {
         assert_says(&run_in(&workspace, line), 0, &["the rare paths `evict`, `retry`"]);
     }

@@ -32,6 +32,13 @@ const TEXTS: [&str; 2] = [".not_tried[].why", ".warnings[].kind"];
 /// Objects whose keys depend on what a hunt draws, which may change with the engine.
 const DRAWN: [&str; 3] = [".inapplicable.", ".reached.steps.", ".strategies."];
 
+/// Whether the hunts of a script have a warning depends on what they draw. This one has one in every run, and
+/// adds it to their files.
+const HUNT_WITH_WARNING: &str = r#"
+    "$RUMORMILL" hunt -w broadcast -p gossip:fanout=9 --node-count 3 --seeds 0..2 --out warned --json >> hunt.json
+    "$RUMORMILL" merge warned --out merged --json >> merge-hunts.json
+    rm -r warned merged"#;
+
 /// Runs the scripts of these releases with today's program, and lists the exit codes and the output.
 pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
@@ -43,6 +50,9 @@ pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
             .collect();
         names.iter().for_each(|name| workspace.write(name, std::fs::read(folder.join(name)).unwrap()));
         workspace.shell("PATH=${RUMORMILL%/*}:$PATH sh script.sh");
+        if workspace.path("merge-hunts.json").exists() {
+            workspace.shell(HUNT_WITH_WARNING);
+        }
         names.iter().for_each(|name| std::fs::remove_file(workspace.path(name)).unwrap());
         list_files(&workspace.path(""), "", &mut found);
     }
