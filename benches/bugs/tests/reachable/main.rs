@@ -1,5 +1,7 @@
 //! Each bug of the benchmark can be reached: a run fails with it, and passes without it.
 
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
 use std::process::Command;
 
 use serde_json::Value;
