@@ -25,6 +25,7 @@ use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
 use crate::report::short::describe_progress;
 use crate::results::hunt_result::HuntResult;
+use crate::results::pace::RequestLog;
 use crate::results::progress::now;
 use crate::results::tally::Cause;
 use crate::scenario::Scenario;
@@ -83,6 +84,8 @@ pub(crate) struct EndedHunt {
     pub(crate) first_result_at: Option<Instant>,
     /// Whether the time was over before that.
     pub(crate) is_out_of_time: bool,
+    /// What the nodes were sending in a trial that was cut short.
+    pub(crate) unfinished_traffic: Option<String>,
     /// Remarks for the user, such as why a failure could not be shrunk.
     pub(crate) notes: Vec<String>,
     /// An error if a file could not be written.
@@ -135,7 +138,14 @@ impl Hunt<'_> {
             journal.result.calibration_runs += 1;
         };
         let mut seeds = self.batch.runs.start..self.batch.runs.start;
-        if let Some(plan) = calibrate(self, &count_trial)? {
+        let traffic = Mutex::new(None);
+        let see_unfinished = |log: &RequestLog| {
+            // Servers have a latency already.
+            if self.to_sorter().has_event_budget {
+                *lock(&traffic) = log.describe_traffic();
+            }
+        };
+        if let Some(plan) = calibrate(self, &count_trial, &see_unfinished)? {
             plan.describe(&mut lock(journal).result);
 
             let mut batch = self.batch.clone();
@@ -144,7 +154,8 @@ impl Hunt<'_> {
             seeds = self.run_seeds(&plan, &batch, journal)?;
         }
 
-        Ok(self.finish(journal, seeds))
+        let unfinished_traffic = lock(&traffic).take();
+        Ok(EndedHunt { unfinished_traffic, ..self.finish(journal, seeds) })
     }
 
     /// Runs seeds until the batch ends, and returns them.
@@ -219,6 +230,7 @@ impl Hunt<'_> {
             seeds,
             first_result_at: journal.first_result_at,
             is_out_of_time,
+            unfinished_traffic: None,
             notes: examined.notes,
             status,
         }

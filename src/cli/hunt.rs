@@ -214,8 +214,16 @@ fn run_hunt(
         abandon: &abandon,
         interrupt,
     };
-    let EndedHunt { result, first_failure, seeds, first_result_at, is_out_of_time, notes, status } =
-        hunt.run(empty)?;
+    let EndedHunt {
+        result,
+        first_failure,
+        seeds,
+        first_result_at,
+        is_out_of_time,
+        unfinished_traffic,
+        notes,
+        status,
+    } = hunt.run(empty)?;
 
     for note in &notes {
         print_note(note);
@@ -240,6 +248,7 @@ fn run_hunt(
             print_note(&format!("warning: {text}"));
         }
         commands.push(Row::warning(&text));
+        commands.extend(unfinished_traffic.map(|text| Row::warning(&text)));
     }
     if is_maelstrom_node {
         commands.extend(describe_faults_beyond_maelstrom(&result).map(|text| Row::text("Maelstrom", &text)));
