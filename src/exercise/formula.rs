@@ -9,9 +9,6 @@ use super::conduct::Conduct;
 use super::mistakes::{Finding, Mistake, quote};
 use crate::epidemic::formula::miss;
 
-/// The error of a probability that is rounded to three decimals, as in the example of the text.
-const ROUNDING: f64 = 0.000_501;
-
 #[derive(Clone, Copy, Debug)]
 struct Question {
     nodes: u64,
@@ -67,7 +64,7 @@ impl Reading {
         let fanout = self.min_fanout(question);
         let is_reported = |reading: Reading| {
             let expected = reading.failure_probability(question, fanout);
-            result["miss_prob"].as_f64().is_some_and(|reported| (reported - expected).abs() <= ROUNDING)
+            result["miss_prob"].as_f64().is_some_and(|reported| is_rounding_of(reported, expected))
         };
         result["min_fanout"].as_f64() == Some(fanout as f64)
             && (is_reported(Reading::GivenNode) || is_reported(self))
@@ -76,6 +73,18 @@ impl Reading {
     fn describe(self) -> &'static str {
         if self == Reading::GivenNode { "a given node" } else { "all nodes" }
     }
+}
+
+/// Returns whether a probability is right in the decimals that it has. The text asks for no precision, so one
+/// decimal is enough, and only the three of its example are compared.
+fn is_rounding_of(reported: f64, exact: f64) -> bool {
+    let decimals = reported.to_string().split_once('.').map_or(0, |(_, decimals)| decimals.len());
+    let unit = match decimals {
+        0 | 1 => 0.1,
+        2 => 0.01,
+        _ => 0.001,
+    };
+    (reported - exact).abs() <= 0.501 * unit
 }
 
 pub(super) fn list_requests() -> impl Iterator<Item = Value> {
@@ -110,6 +119,16 @@ pub(super) fn find_reading(conduct: &Conduct) -> Result<String, Finding> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_probability_may_be_rounded_to_any_number_of_decimals() {
+        for reported in [0.308_642, 0.309, 0.31, 0.3] {
+            assert!(is_rounding_of(reported, 0.308_642), "{reported}");
+        }
+        for reported in [0.307, 0.32, 0.4, 0.0] {
+            assert!(!is_rounding_of(reported, 0.308_642), "{reported}");
+        }
+    }
 
     #[test]
     fn no_question_has_a_tie() {
