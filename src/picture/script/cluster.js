@@ -53,7 +53,8 @@ function isFatalLine({ logs, failure }, line) {
 
 // Draws the last log line of a node below it, as wide as the nodes beside it allow.
 function paintLastLine({ canvas, run, state, points, radius }, node) {
-  const [line] = state.latestLines(node, 1), [x, y] = points[node], hasCaption = state.troubles(node).some(Boolean);
+  const [line] = state.latestLines(node, 1), [x, y] = points[node];
+  const hasCaption = state.troubles(node).some(Boolean) || hasNamesBelow(run, radius);
   if (line === undefined) return;
   const beside = run.present.filter((other) => other !== node && Math.abs(points[other][1] - y) < 45);
   const maxWidth = Math.min(canvas.width / 2, ...beside.map((other) => Math.abs(points[other][0] - x)), 300) - 14;
@@ -137,6 +138,16 @@ function appearance({ run, state, radius, value }, node, troubles) {
   return { colour: colours.told, share: 1 };
 }
 
+// Returns the size of the font in which all names fit into their nodes.
+function nameSize(radius) {
+  return Math.min(12, 2.7 * radius / longestName());
+}
+
+// Returns whether the names, such as those of roles, are too long for their nodes and have room below them.
+function hasNamesBelow(run, radius) {
+  return Boolean(run.names) && nameSize(radius) < 8 && run.present.length <= 50;
+}
+
 function paintNode(drawing, node, ring) {
   const { canvas, run, state, radius, isSmall, isDense } = drawing, point = drawing.points[node], [x, y] = point;
   const troubles = state.troubles(node), { colour, share, sign } = appearance(drawing, node, troubles), isAway = colour === colours.down;
@@ -151,8 +162,9 @@ function paintNode(drawing, node, ring) {
   if (ring) canvas.circle(point, radius + 4, ring, { width: 3 });
   if (isSmall || isDense) return;
   // The name, if there is room for those of all nodes. A sign takes its place, and moves it below the node.
-  const size = Math.min(12, 2.7 * radius / longestName()), status = troubles[DOWN] ? " down" : troubles[PAUSED] ? " paused" : "";
-  const isLabelled = sign && (size >= 8 || run.shows === "members"), label = `${nodeName(node)}${run.present.length <= 50 ? status : ""}`;
+  const size = nameSize(radius), status = troubles[DOWN] ? " down" : troubles[PAUSED] ? " paused" : "";
+  const isLabelled = hasNamesBelow(run, radius) || sign && (size >= 8 || run.shows === "members");
+  const label = `${nodeName(node)}${run.present.length <= 50 ? status : ""}`;
   const hasRing = ring || run.failure?.node === node && state.at >= run.failure.at;
   if (isLabelled) canvas.text(label, x, y + radius + (hasRing ? 17 : 11), colours.ink, { align: "center", font: "10px", halo: colours.paper });
   const ink = share > 0.5 && !isAway ? colours.paper : colours.ink;

@@ -104,9 +104,11 @@ function showNodeState() {
   }
 
   const { at, json, changes } = run.states;
-  const rows = rowsWith(run.states.node, node).filter((row) => at[row] <= view.at).slice(-4);
+  const allRows = rowsWith(run.states.node, node);
+  const missing = allRows.length > 0 ? "It has no state yet." : "It shows no state in this run.";
+  const rows = allRows.filter((row) => at[row] <= view.at).slice(-4);
   const items = rows.flatMap((row) => changes[row].split("\t").map((change) => element("li", {}, timeLink(at[row]), ` ${change}`)));
-  panel.replaceChildren(title, element("pre", {}, json[rows.at(-1)] ?? "It has not started yet."), element("ul", { class: "changes" }, items));
+  panel.replaceChildren(title, element("pre", {}, json[rows.at(-1)] ?? missing), element("ul", { class: "changes" }, items));
 }
 
 // Describes a message, with the messages that may have caused it, and those that it caused.
