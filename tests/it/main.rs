@@ -40,6 +40,7 @@ mod generated_files;
 #[cfg(unix)]
 mod growth;
 mod histories;
+mod hosts;
 mod interrupted;
 mod liars;
 mod libraries;

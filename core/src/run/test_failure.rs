@@ -14,6 +14,7 @@ use super::{Protocol, Summary};
 use crate::base::hash::hash_of;
 use crate::base::text::{escape_invisible, printable, shell_word, truncate_chars};
 use crate::base::time::Time;
+use crate::node::Node;
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::scenario::file::ScenarioFile;
@@ -170,9 +171,32 @@ impl ScenarioText {
     }
 }
 
-/// Returns the name of a type as code that imports it would write it: `Log<Entry, true>`, without paths.
-pub(super) fn type_in_code<N>() -> String {
-    let parts =
-        std::any::type_name::<N>().split_inclusive(|c: char| !c.is_alphanumeric() && !"_:".contains(c));
-    parts.map(|part| part.rsplit("::").next().unwrap_or(part)).collect()
+/// Returns the type of a node as a test can write it.
+///
+/// A test has imported its node, so that has no paths: `Log<Entry, true>`. Of roles it usually knows only an
+/// alias, so these have paths.
+pub(super) fn type_in_code<N: Node>() -> String {
+    let test_crate = find_test_crate();
+    let mut code = String::new();
+    for part in
+        std::any::type_name::<N>().split_inclusive(|c: char| !c.is_alphanumeric() && !"_:".contains(c))
+    {
+        let name = part.rsplit("::").next().unwrap_or(part);
+        code += &match part.split_once("::").filter(|_| N::LIST_ROLES.is_some()) {
+            Some(("rumormill_node", _)) if name == "Roles<" => format!("rumormill::node::{name}"),
+            // These crates define their types in private modules.
+            None | Some(("rumormill_node" | "rumormill_core" | "std" | "core" | "alloc", _)) => {
+                name.to_owned()
+            }
+            Some((root, path)) if Some(root) == test_crate.as_deref() => format!("crate::{path}"),
+            Some(_) => part.to_owned(),
+        };
+    }
+    code
+}
+
+/// Returns the name of the crate that is running. Cargo names the program after it, and appends a hash.
+fn find_test_crate() -> Option<String> {
+    let program = std::env::current_exe().ok()?;
+    Some(program.file_stem()?.to_str()?.split('-').next()?.to_owned())
 }

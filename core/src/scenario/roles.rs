@@ -48,7 +48,7 @@ pub(crate) struct RoleMembers {
 }
 
 impl RoleMembers {
-    fn new(layout: &RoleLayout, scenario: &Scenario) -> RoleMembers {
+    pub(crate) fn new(layout: &RoleLayout, scenario: &Scenario) -> RoleMembers {
         let all = layout.split_members(&scenario.members());
         let inner = layout.nodes_without_clients(scenario.nodes);
         let mut with_quorum = all.clone();
@@ -88,6 +88,6 @@ impl Scenario {
     /// Calls the nodes by the names of their roles for as long as the result lives. Every run must do so,
     /// because a node can print an id.
     pub(crate) fn show_roles<N: Node>(&self) -> Option<NodeLabels> {
-        layout_of::<N>(&self.protocol).map(|layout| NodeLabels::show(layout.to_names(self.nodes)))
+        layout_of::<N>(&self.protocol).map(|layout| layout.show_names(self.nodes))
     }
 }

@@ -212,7 +212,7 @@ impl FromStr for NodeId {
     type Err = ParseNodeError;
 
     fn from_str(text: &str) -> Result<NodeId, ParseNodeError> {
-        parse_node(text).ok_or_else(|| ParseNodeError(text.to_owned()))
+        parse_node(text).or_else(|| labels::parse_label(text)).ok_or_else(|| ParseNodeError(text.to_owned()))
     }
 }
 

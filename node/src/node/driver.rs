@@ -5,12 +5,14 @@
 
 use std::collections::VecDeque;
 
+use crate::base::id::labels::NodeLabels;
 use crate::base::id::{ClientId, Members, NodeId, max_node_id};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::log::{LogLine, LogQueue};
+use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Ask, Service};
 use crate::node::{
     self, Call, EarlierInputs, Effect, EventOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
@@ -20,6 +22,9 @@ use crate::node::{
 mod timers;
 
 use timers::{HandlerTime, Timers};
+
+/// Maximum time for which the effects of a held start wait for the first input.
+const MAX_START_DELAY: Span = Span::from_secs(1);
 
 /// What an event loop must do for its node.
 /// Later versions add no variants, because a loop could not safely ignore them.
@@ -61,8 +66,9 @@ pub struct Driver<N: Node> {
     node: N,
     config: N::Config,
     env: Environment,
-    /// The effects of the start, until they are released.
-    held_start: Option<Outbox<N>>,
+    role_names: Option<NodeLabels>,
+    /// The effects of the start until they are released, with the deadline for that.
+    held_start: Option<(Time, Outbox<N>)>,
     timers: Timers<N::Timer>,
     /// The timers of background syncs.
     /// Unlike other timers, they cannot be cancelled, and equal ones do not replace each other.
@@ -111,7 +117,8 @@ impl<N: Node> Driver<N> {
         driver
     }
 
-    /// Starts a node, but holds the effects and timers of its start back until its first input.
+    /// Starts a node, but holds the effects and timers of its start back until its first input, or for at
+    /// most [`MAX_START_DELAY`].
     pub(super) fn start_held(
         config: N::Config,
         stored: N::Durable,
@@ -121,6 +128,7 @@ impl<N: Node> Driver<N> {
         now: Time,
     ) -> Driver<N> {
         assert!(members.contains(me), "{me} is not a member of its cluster");
+        let role_names = show_role_names::<N>(&config, members.id_count());
         let mut env = Environment {
             keys: DomainKeys::new(seed, None, "node"),
             me,
@@ -135,7 +143,8 @@ impl<N: Node> Driver<N> {
             node,
             config,
             env,
-            held_start: Some(outbox),
+            role_names,
+            held_start: Some((now + MAX_START_DELAY, outbox)),
             timers: Timers::new(),
             sync_timers: VecDeque::new(),
             actions: VecDeque::new(),
@@ -197,11 +206,18 @@ impl<N: Node> Driver<N> {
 
     /// Returns when [`fire_timers`](Driver::fire_timers) must be called next. That time may have passed.
     pub fn next_timer(&self) -> Option<Time> {
+        if let Some((deadline, _)) = &self.held_start {
+            return Some(*deadline);
+        }
         self.sync_timers.front().map(|(due, _)| *due).or_else(|| self.timers.next_due())
     }
 
     /// Fires the timers that are due.
     pub fn fire_timers(&mut self, now: Time) {
+        if self.held_start.as_ref().is_some_and(|(deadline, _)| *deadline <= now) {
+            self.release_start(now);
+        }
+
         for (_, timer) in std::mem::take(&mut self.sync_timers) {
             // As in the simulator, the end of a sync moves an equal timer that is pending.
             self.timers.cancel(timer);
@@ -239,12 +255,15 @@ impl<N: Node> Driver<N> {
     }
 
     fn release_start(&mut self, now: Time) {
-        if let Some(outbox) = self.held_start.take() {
+        if let Some((_, outbox)) = self.held_start.take() {
             self.queue_actions(outbox, HandlerTime::on_time(now));
         }
     }
 
     fn handle(&mut self, input: InputOf<N>, source: Source, time: HandlerTime) {
+        if let Some(names) = &self.role_names {
+            names.show_again();
+        }
         self.release_start(time.now);
         let mut outbox = Outbox::with_log(&self.log);
         node::dispatch(

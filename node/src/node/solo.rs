@@ -4,12 +4,14 @@
 //! Time advances only with [`elapse`](Solo::elapse). Timers behave as under any other host.
 //! Syncs take no time, and a crash loses all unsynced writes.
 
+use crate::base::id::labels::NodeLabels;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::log::{LogLine, LogQueue};
+use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Service};
 use crate::node::{
     self, Call, EarlierInputs, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
@@ -42,13 +44,17 @@ struct SoloHost {
     keys: DomainKeys,
     incarnation: u32,
     now: Time,
+    role_names: Option<NodeLabels>,
 }
 
 impl SoloHost {
     /// Returns the environment of a handler call.
     /// `earlier` counts the previous inputs from the same source at the same instant.
     fn env(&self, source: Source, earlier: u64) -> HandlerEnv<'_> {
-        let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
+        let SoloHost { me, members, adjacency, keys, incarnation, now, role_names } = self;
+        if let Some(names) = role_names {
+            names.show_again();
+        }
         let earlier = EarlierInputs::Known(earlier);
         let rng = RngScope { run: keys, incarnation: *incarnation, source, earlier };
         let (me, now, value_sizes) = (*me, *now, &ValueSizes::NONE);
@@ -66,6 +72,7 @@ impl<N: Node> Solo<N> {
             keys: DomainKeys::new(seed, None, "node"),
             incarnation: 0,
             now: Time::ZERO,
+            role_names: show_role_names::<N>(&config, nodes),
         };
         let log = LogQueue::default();
         let mut outbox = Outbox::with_log(&log);

@@ -395,7 +395,7 @@ impl RunningHost {
 }
 
 /// Parses `init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so
-/// that n10 follows n9. If the names are those that the roles give, they are in the order of the roles.
+/// that n10 follows n9. If all names contain those of roles, they are in the order of the roles.
 fn parse_init(body: &str, roles: Option<RoleLayout>) -> Result<(NodeId, Vec<String>), String> {
     let request = decode("init", body).map_err(|error| error.to_string())?;
     let HostRequest::Init { node_id, node_ids: mut names } = request else {
@@ -406,14 +406,10 @@ fn parse_init(body: &str, roles: Option<RoleLayout>) -> Result<(NodeId, Vec<Stri
         return Err(format!("node_ids names {:?} twice", pair[0]));
     }
     if let Some(roles) = roles {
-        let count = names.len() as u32;
-        if let Some(problem) = roles.find_problem(&Members::all(count)) {
+        if let Some(problem) = roles.find_problem(&Members::all(names.len() as u32)) {
             return Err(problem);
         }
-        let of_roles = roles.to_names(count);
-        if of_roles.iter().all(|name| names.contains(name)) {
-            names = of_roles;
-        }
+        roles.order_names(&mut names)?;
     }
     let position = names.iter().position(|name| *name == node_id);
     let me = position.ok_or_else(|| format!("node_ids lacks node_id {node_id:?}"))?;

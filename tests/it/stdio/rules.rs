@@ -415,10 +415,11 @@ fn the_node_starts_when_its_peers_can_be_expected_to_run() {
             host.line(nothing.as_bytes(), Time::ZERO);
         }
         take(&mut host);
-        host.fire(Time::from_nanos(3_600_000_000_000));
-        assert_eq!((take(&mut host), host.next_timer()), (vec![], None), "still held");
+        let now = Time::ZERO + Span::from_millis(999);
+        host.fire(now);
+        let deadline = Time::ZERO + Span::from_secs(1);
+        assert_eq!((take(&mut host), host.next_timer()), (vec![], Some(deadline)), "still held");
 
-        let now = Time::from_nanos(7_200_000_000_000);
         host.line(line.as_bytes(), now);
         take(&mut host);
         let due = host.next_timer().expect("the timer is set once peers exist");

@@ -2,7 +2,7 @@
 //!
 //! They belong to one scenario or run, which owns a [`NodeLabels`]. `Display` takes no argument, so a thread
 //! finds them by a weak reference, and only while their owner lives. Files, traces and digests have ids, as
-//! `Debug` and `Serialize` write them.
+//! `Debug` and `Serialize` write them. Every host shows the names of roles to its handlers, and lets them parse.
 
 use std::cell::RefCell;
 use std::sync::{Arc, Weak};
@@ -11,32 +11,58 @@ use super::NodeId;
 
 thread_local! {
     /// The labels that this thread has been asked to show, the latest last.
-    static SHOWN: RefCell<Vec<Weak<Vec<String>>>> = const { RefCell::new(Vec::new()) };
+    static SHOWN: RefCell<Vec<Weak<Labels>>> = const { RefCell::new(Vec::new()) };
+}
+
+#[derive(Clone, Debug, Default)]
+struct Labels {
+    names: Vec<String>,
+    /// Whether the names parse as ids. Only handlers need that; files and programs must use ids.
+    is_parsed: bool,
+}
+
+impl Labels {
+    fn find(&self, name: &str) -> Option<NodeId> {
+        (0..).zip(&self.names).find(|(_, label)| *label == name).map(|(id, _)| NodeId(id))
+    }
 }
 
 /// The names of n0, n1 and so on in text for people.
 #[derive(Debug, Default)]
 #[must_use = "the labels are shown only as long as this value lives"]
-pub struct NodeLabels(Arc<Vec<String>>);
+pub struct NodeLabels(Arc<Labels>);
 
 impl NodeLabels {
     /// Shows these names on the calling thread, until the result is dropped.
     /// Without names, nodes have their ids.
     pub fn show(names: Vec<String>) -> NodeLabels {
-        let names = Arc::new(names);
+        NodeLabels::from_labels(Labels { names, is_parsed: false })
+    }
+
+    /// Like [`show`](NodeLabels::show), and the names also parse as ids.
+    pub(crate) fn show_to_handlers(names: Vec<String>) -> NodeLabels {
+        NodeLabels::from_labels(Labels { names, is_parsed: true })
+    }
+
+    fn from_labels(labels: Labels) -> NodeLabels {
+        let labels = NodeLabels(Arc::new(labels));
+        labels.show_again();
+        labels
+    }
+
+    /// Shows these names on the calling thread, in place of any that it has shown since.
+    pub(crate) fn show_again(&self) {
+        let own = Arc::downgrade(&self.0);
         SHOWN.with_borrow_mut(|shown| {
-            shown.retain(|labels| labels.strong_count() > 0);
-            shown.push(Arc::downgrade(&names));
+            shown.retain(|labels| labels.strong_count() > 0 && !labels.ptr_eq(&own));
+            shown.push(own);
         });
-        NodeLabels(names)
     }
 
     /// Returns the node with this label, the first one of a role with this name, or that of an id such as
     /// "n3".
     pub fn find(&self, name: &str) -> Option<NodeId> {
-        let find =
-            |name: &str| (0..).zip(&*self.0).find(|(_, label)| *label == name).map(|(id, _)| NodeId(id));
-        find(name).or_else(|| find(&format!("{name}0"))).or_else(|| name.parse().ok())
+        self.0.find(name).or_else(|| self.0.find(&format!("{name}0"))).or_else(|| name.parse().ok())
     }
 
     /// Returns the labels that the calling thread shows.
@@ -45,23 +71,28 @@ impl NodeLabels {
     }
 }
 
-fn find_shown() -> Option<Arc<Vec<String>>> {
+fn find_shown() -> Option<Arc<Labels>> {
     // The destructor of another thread-local value may print a node.
     SHOWN.try_with(|shown| shown.borrow().iter().rev().find_map(Weak::upgrade)).ok()?
 }
 
 /// Returns the work of a new thread, which shows the labels of the calling thread.
 pub fn with_shown_labels<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
-    let names = find_shown().map(|names| names.to_vec());
+    let labels = find_shown().map(Arc::unwrap_or_clone);
     move || {
-        let _labels = names.map(NodeLabels::show);
+        let _labels = labels.map(NodeLabels::from_labels);
         work()
     }
 }
 
 /// Returns the label that the calling thread shows for a node, if any.
 pub fn label_of(node: NodeId) -> Option<String> {
-    find_shown()?.get(node.index()).cloned()
+    find_shown()?.names.get(node.index()).cloned()
+}
+
+/// Returns the node that a handler on the calling thread prints with this label.
+pub(super) fn parse_label(label: &str) -> Option<NodeId> {
+    find_shown().filter(|labels| labels.is_parsed)?.find(label)
 }
 
 #[cfg(test)]

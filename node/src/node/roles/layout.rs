@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::Role;
+use crate::base::id::labels::NodeLabels;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::node::Node;
 
@@ -17,18 +18,34 @@ pub struct RoleLayout(pub(super) Vec<RoleIds>);
 pub(super) struct RoleIds {
     name: &'static str,
     has_clients: bool,
+    has_disk: bool,
     /// The range of the last role has no end.
     ids: Range<u32>,
 }
 
 impl RoleIds {
     pub(super) fn of<R: Role>(ids: Range<u32>) -> RoleIds {
-        RoleIds { name: R::NAME, has_clients: R::HAS_CLIENTS, ids }
+        RoleIds { name: R::NAME, has_clients: R::HAS_CLIENTS, has_disk: size_of::<R::Durable>() > 0, ids }
     }
 
     fn nodes(&self, id_count: u32) -> impl Iterator<Item = NodeId> {
         (self.ids.start..self.ids.end.min(id_count)).map(NodeId)
     }
+
+    /// Returns whether the name of this role is a word in that of a node, as in "eu-worker-2".
+    fn is_named_in(&self, node_name: &str) -> bool {
+        let node_name = node_name.to_ascii_lowercase();
+        let is_letter = |c: char| c.is_ascii_alphabetic();
+        node_name.match_indices(&self.name.to_ascii_lowercase()).any(|(start, word)| {
+            !node_name[..start].ends_with(is_letter)
+                && !node_name[start + word.len()..].starts_with(is_letter)
+        })
+    }
+}
+
+/// Shows the names of the roles of `N` to its handlers, if it has roles.
+pub(crate) fn show_role_names<N: Node>(config: &N::Config, id_count: u32) -> Option<NodeLabels> {
+    RoleLayout::of::<N>(config).map(|layout| layout.show_names(id_count))
 }
 
 impl RoleLayout {
@@ -44,6 +61,44 @@ impl RoleLayout {
             names.extend((0..role.nodes(id_count).count()).map(|index| format!("{}{index}", role.name)));
         }
         names
+    }
+
+    /// Lets handlers on the calling thread print and parse ids as these names, while the result lives.
+    pub fn show_names(&self, id_count: u32) -> NodeLabels {
+        NodeLabels::show_to_handlers(self.to_names(id_count))
+    }
+
+    /// Orders the names of all nodes by the roles that they name, if all name one.
+    ///
+    /// # Errors
+    /// If a node would then have another role than its name says.
+    pub(crate) fn order_names(&self, names: &mut [String]) -> Result<(), String> {
+        if names.iter().all(|name| self.find_named_role(name).is_some()) {
+            names.sort_by_key(|name| self.find_named_role(name).map(|role| role.ids.start));
+        }
+        for role in &self.0 {
+            for node in role.nodes(names.len() as u32) {
+                let name = &names[node.index()];
+                if self.find_named_role(name).is_some_and(|named| named != role) {
+                    let expected = self.to_names(names.len() as u32).join(", ");
+                    return Err(format!(
+                        "the node {name:?} would get the role `{}`; use names like {expected}, or change the settings",
+                        role.name
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the role with the longest name that the name of a node contains.
+    fn find_named_role(&self, node_name: &str) -> Option<&RoleIds> {
+        self.0.iter().filter(|role| role.is_named_in(node_name)).max_by_key(|role| role.name.len())
+    }
+
+    /// Returns the nodes of the roles that have no durable state.
+    pub fn nodes_without_disks(&self, id_count: u32) -> NodeSet {
+        NodeSet::from_nodes(self.0.iter().filter(|role| !role.has_disk).flat_map(|role| role.nodes(id_count)))
     }
 
     /// Returns the nodes of the roles that clients never use.

@@ -10,7 +10,7 @@ use crate::base::time::Time;
 use crate::node::data_folder::{DataError, DataFolder, encode_state};
 use crate::node::driver::{Action, Driver};
 use crate::node::log::LogLine;
-use crate::node::roles::layout::RoleLayout;
+use crate::node::roles::layout::{RoleLayout, show_role_names};
 use crate::node::service::{Answer, Service};
 use crate::node::wire::{DecodeError, NotSerializable, check_round_trip, decode};
 use crate::node::{Node, Rejection, RequestOf};
@@ -33,8 +33,8 @@ pub(super) enum WireEffect {
 pub(super) trait ErasedNode {
     /// Starts the node, from the state in the folder if there is one.
     ///
-    /// The effects of a first start are applied only at the next input, because peers may not have started
-    /// yet.
+    /// The effects of a first start are applied only at the next input or after a delay, because peers may not
+    /// have started yet.
     fn start(
         &mut self,
         me: NodeId,
@@ -115,6 +115,8 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         folder: Option<&mut DataFolder>,
         now: Time,
     ) -> Result<(), DataError> {
+        // The stored state may contain ids that the node has printed.
+        let _names = show_role_names::<N>(&self.config, names.len() as u32);
         self.has_folder = folder.is_some();
         let earlier_starts = folder.as_deref().map_or(0, DataFolder::starts);
         let stored = match folder {
