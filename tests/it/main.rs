@@ -80,6 +80,7 @@ mod services;
 #[cfg(unix)]
 mod short_reports;
 mod shrink;
+mod single_messages;
 mod stdio;
 mod supervision;
 mod sweep;

@@ -45,6 +45,7 @@ mod builder;
 mod faults;
 mod journal;
 mod messages;
+mod picked;
 mod replay;
 
 #[doc(inline)]
@@ -62,6 +63,8 @@ pub use crate::sim::network::{Latency, LinkOverride};
 pub use builder::Builder;
 use journal::{Command, Journal};
 pub use messages::InFlight;
+use picked::Fates;
+pub use picked::Picked;
 
 /// Returns a duration of `millis` milliseconds.
 pub const fn ms(millis: u64) -> Span {
@@ -92,6 +95,8 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     now: Time,
     /// Indices of the faults that the test began and did not end.
     active_faults: Vec<usize>,
+    /// What is to become of single messages. `None` until the test picks one.
+    fates: Option<Fates>,
     triggers: Vec<Trigger<N>>,
     invariants: Invariants<N>,
     /// Whether an invariant or the judge failed, as opposed to an assertion of the test.
@@ -99,7 +104,7 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     log: LogQueue,
     /// Keeps the names of the roles in use.
     _names: Option<rumormill_node::internal::NodeLabels>,
-    _supervision: Supervision,
+    supervision: Supervision,
 }
 
 type Condition<N> = Box<dyn Fn(&Cluster<N>) -> bool>;

@@ -3,6 +3,7 @@
 //! An injection point is a sent message, a node's input, or an event of its disk.
 //! Runs that neither inject nor record skip this module.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::deviations::{Deviation, DiskEvent, InjectionPointId, InjectionTarget, InputSource, Side};
@@ -29,6 +30,9 @@ pub struct InjectionPoint {
     pub bears: bool,
 }
 
+/// The deliveries of all messages that were sent, by time, sender and receiver, and then in the order of sending.
+type SendLog = BTreeMap<(Time, NodeId, NodeId), Vec<Delivery>>;
+
 /// The deviations of a run, and the injection points recorded so far.
 #[derive(Clone, Debug)]
 pub(super) struct FaultInjector {
@@ -46,6 +50,8 @@ pub(super) struct FaultInjector {
     counts: Vec<(InjectionTarget, u32)>,
     /// The last recorded input, as (index in `recorded`, hash of the node's durable state before the input).
     last_input: Option<(usize, u64)>,
+    /// `None` unless a test controls single messages.
+    sends: Option<SendLog>,
 }
 
 /// What happens at an injection point.
@@ -78,6 +84,7 @@ impl FaultInjector {
             now: Time::ZERO,
             counts: Vec::new(),
             last_input: None,
+            sends: None,
         }
     }
 
@@ -107,6 +114,18 @@ impl FaultInjector {
             }
             Some(_) | None => InjectionResult::NotInjected,
         }
+    }
+
+    /// Returns a further deviation for the same message as `injected`, and marks it as injected.
+    fn inject_next(&mut self, injected: Deviation) -> Option<(usize, Deviation)> {
+        let is_next = |index: &usize| {
+            !self.was_injected[*index]
+                && self.deviations[*index].injection_point() == injected.injection_point()
+        };
+        let index = (0..self.deviations.len()).find(is_next)?;
+        self.was_injected[index] = true;
+        self.remaining -= 1;
+        Some((index, self.deviations[index]))
     }
 
     /// Counts an occurrence of `target`, and returns its 1-based ordinal within the current instant.
@@ -163,6 +182,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     crate::former_name!(noting => record_points_in(self: Self, range: Range<Time>) -> Self);
 
+    /// Logs the delivery of each message, for [`list_deliveries`](Sim::list_deliveries).
+    /// Call it before the nodes start.
+    pub(crate) fn log_sends(&mut self) {
+        let new_injector = || Box::new(FaultInjector::new(Vec::new(), Time::ZERO..Time::ZERO));
+        self.fault_injector.get_or_insert_with(new_injector).sends = Some(SendLog::new());
+        self.adjusts_deliveries = true;
+    }
+
+    /// Returns the deliveries of the messages with this envelope, in the order in which deviations number them.
+    pub(crate) fn list_deliveries(&self, Envelope { src, dst, sent }: Envelope) -> &[Delivery] {
+        let sends = self.fault_injector.as_ref().and_then(|injector| injector.sends.as_ref());
+        sends.and_then(|sends| sends.get(&(sent, src, dst))).map_or(&[], Vec::as_slice)
+    }
+
     /// Runs until the end of the range that was given to [`record_points_in`](Sim::record_points_in).
     pub fn run_recording(&mut self) -> RunOutcome {
         self.bounds.stops_at =
@@ -187,21 +220,33 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     crate::former_name!(missed => missed_deviations(self: &Self) -> Vec<usize>);
 
-    /// Applies the matching deviation, if any, to the planned `delivery` of a message that is sent now.
+    /// Applies the matching deviations, in their order, to the planned `delivery` of a message that is sent now.
     #[cold]
     #[inline(never)]
-    pub(super) fn inject_message_fault(&mut self, from: NodeId, to: NodeId, delivery: Delivery) -> Delivery {
+    pub(super) fn inject_message_fault(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        mut delivery: Delivery,
+    ) -> Delivery {
         self.detect_state_change();
         let Some(injector) = &mut self.fault_injector else { return delivery };
         let target = InjectionTarget::Message { from, to };
-        match injector.inject_or_record(self.now, target, delivery.first_due()) {
-            InjectionResult::NotInjected | InjectionResult::Recorded(_) => delivery,
-            InjectionResult::Injected(index, deviation) => {
-                self.record_rare(TraceEvent::Deviates(index, &deviation), &deviation);
-                self.drop_finished_injector();
-                self.network.enforce_fifo(from, to, deviation.apply_to(delivery))
-            }
+        let mut next = match injector.inject_or_record(self.now, target, delivery.first_due()) {
+            InjectionResult::NotInjected | InjectionResult::Recorded(_) => None,
+            InjectionResult::Injected(index, deviation) => Some((index, deviation)),
+        };
+        while let Some((index, deviation)) = next {
+            self.record_rare(TraceEvent::Deviates(index, &deviation), &deviation);
+            delivery = self.network.enforce_fifo(from, to, deviation.apply_to(delivery));
+            next = self.fault_injector.as_mut().and_then(|injector| injector.inject_next(deviation));
         }
+
+        if let Some(sends) = self.fault_injector.as_mut().and_then(|injector| injector.sends.as_mut()) {
+            sends.entry((self.now, from, to)).or_default().push(delivery);
+        }
+        self.drop_finished_injector();
+        delivery
     }
 
     /// Injects a fault before or after an input of a node, if a deviation asks for it.
@@ -283,8 +328,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Removes the injector when it has nothing left to inject or to record, so that the rest of the run is
     /// faster.
     fn drop_finished_injector(&mut self) {
-        let is_done =
-            |injector: &FaultInjector| injector.remaining == 0 && injector.recorded_range.is_empty();
+        let is_done = |injector: &FaultInjector| {
+            injector.remaining == 0 && injector.recorded_range.is_empty() && injector.sends.is_none()
+        };
         if self.fault_injector.as_deref().is_some_and(is_done) {
             self.fault_injector = None;
             let are_sends_observed = self.observer.as_ref().is_some_and(|attached| attached.wants_sends());

@@ -150,10 +150,16 @@ impl<T: Copy> Queue<T> {
         self.take_prefetch_batch()
     }
 
-    /// Returns all pending events, in no particular order.
+    /// Returns all pending events, in no particular order, except that those of one instant are in the order
+    /// of pushing.
     pub fn iter(&self) -> impl Iterator<Item = (Time, T)> {
         let in_levels = self.slots.as_flattened().iter().flat_map(|chain| self.chunks.iter(*chain));
-        self.near.iter().copied().chain(in_levels).map(|event| (Time::from_nanos(event.time), event.item))
+        self.near
+            .iter()
+            .rev()
+            .copied()
+            .chain(in_levels)
+            .map(|event| (Time::from_nanos(event.time), event.item))
     }
 
     /// Stores an event at the radix level of the highest 6-bit digit in which its time differs from `base`.

@@ -227,12 +227,13 @@ impl<N: Node<Workload: Workload>> Builder<N> {
             journal: Journal::new(self.checks_determinism),
             now: Time::ZERO,
             active_faults: Vec::new(),
+            fates: None,
             triggers: Vec::new(),
             invariants: N::invariants(),
             run_failed: Cell::new(false),
             log,
             _names: names,
-            _supervision: supervision,
+            supervision,
         }
     }
 }

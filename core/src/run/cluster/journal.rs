@@ -5,6 +5,7 @@ use std::cell::Cell;
 use super::builder::build_sim;
 use super::{Cluster, FOREVER, Simulation};
 use crate::base::time::Time;
+use crate::node::log::LogQueue;
 use crate::node::{Node, RequestOf};
 use crate::run::determinism::describe_difference;
 use crate::run::panics::{QuietThread, catch_node_panic};
@@ -67,8 +68,12 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             && !node_has_panicked
             && self.replay(None) != self.digest()
         {
-            panic!("{}", describe_difference(&|observer| _ = self.replay(Some(observer))));
+            panic!("{}", self.describe_nondeterminism());
         }
+    }
+
+    pub(super) fn describe_nondeterminism(&self) -> String {
+        describe_difference(&|observer| _ = self.replay(Some(observer)))
     }
 
     /// Replays the journal in a fresh simulator, and returns the digest.
@@ -77,6 +82,24 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         if let Some(observer) = observer {
             sim = sim.with_observer(observer);
         }
+        self.play_journal(&mut sim);
+        sim.digest()
+    }
+
+    /// Returns a fresh simulator with its notes, which has run as far as the present one, but with the present
+    /// deviations of the scenario. It logs its sends.
+    pub(super) fn rebuild_sim(&self) -> (Simulation<'static, N>, LogQueue) {
+        let mut sim = build_sim::<N>(&self.scenario);
+        let log = LogQueue::default();
+        sim.write_notes_to(&log);
+        sim.report_handlers_to(self.supervision.status());
+        sim.log_sends();
+        self.play_journal(&mut sim);
+        self.journal.checked_steps.set(None);
+        (sim, log)
+    }
+
+    fn play_journal(&self, sim: &mut Simulation<'_, N>) {
         let mut commands = self.journal.commands.iter().peekable();
         // A replay that diverges may panic.
         // Ignore the panic, because the digest already shows the divergence.
@@ -85,11 +108,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             sim.start_nodes();
             for step in 0..self.journal.steps {
                 while let Some((_, command)) = commands.next_if(|(steps_before, _)| *steps_before == step) {
-                    Self::apply_command(&mut sim, command);
+                    Self::apply_command(sim, command);
                 }
                 sim.process_next(FOREVER);
             }
+            for (_, command) in commands {
+                Self::apply_command(sim, command);
+            }
         });
-        sim.digest()
     }
 }

@@ -1,4 +1,4 @@
-//! Methods of a cluster that inspect, deliver or drop individual messages, and inspect timers.
+//! Methods of a cluster that inspect messages and timers, and deliver or drop the next message of a link.
 
 use super::journal::Command;
 use super::{Cluster, NANOSECOND, single_node};
@@ -57,18 +57,27 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.run_through(due);
     }
 
-    /// Runs the cluster until the next message from `from` to `to` is due, and drops the message by cutting
-    /// the link for that instant.
+    /// Runs the cluster until the next message from `from` to `to` is due, and drops only that message.
     ///
     /// # Panics
     /// If no such message is in flight.
     #[track_caller]
     pub fn lose(&mut self, from: u32, to: u32) {
         let due = self.next_arrival(from, to);
-        self.run_through(Time::from_nanos(due.as_nanos() - 1));
-        let fault = FaultKind::Cut { from: single_node(from), to: single_node(to) };
-        let index = self.schedule(Command::BeginFault(due, fault));
-        self.schedule(Command::EndFault(due + NANOSECOND, index));
+        if due > self.now {
+            self.run_through(Time::from_nanos(due.as_nanos() - 1));
+        }
+
+        // A cut for one instant needs no repetition of the run, but drops all that is due then.
+        let is_due = |message: &InFlight<'_, _>| (message.from, message.to, message.due) == (from, to, due);
+        if self.in_flight().into_iter().filter(is_due).count() > 1 {
+            let first = self.pick(is_due);
+            self.lose_message(first);
+        } else {
+            let fault = FaultKind::Cut { from: single_node(from), to: single_node(to) };
+            let index = self.schedule(Command::BeginFault(due, fault));
+            self.schedule(Command::EndFault(due + NANOSECOND, index));
+        }
         self.run_through(due + NANOSECOND);
     }
 
