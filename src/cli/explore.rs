@@ -68,8 +68,9 @@ pub(super) struct Args {
     #[arg(long, value_name = "A..B", value_parser = parse_time_range)]
     within: Option<Range<Time>>,
     /// Only deviations of these nodes, such as n0..n2, and of the messages that they send. Can be repeated.
+    /// The name of a node or a role works, too.
     #[arg(long, value_name = "NODES")]
-    nodes: Vec<NodeSet>,
+    nodes: Vec<String>,
     /// How long a node is down or paused.
     #[arg(long, value_name = "LENGTH", default_value = "1s")]
     lasting: Span,
@@ -149,14 +150,18 @@ struct ExploreScope<'a> {
 }
 
 impl Args {
-    fn to_bounds(&self) -> Result<Bounds, Failure> {
+    fn to_bounds(&self, scenario: &Scenario) -> Result<Bounds, Failure> {
         if self.lasting == Span::ZERO {
             return Err(Failure::usage("--lasting: an outage of 0s has no effect; give a longer time"));
         }
         let mut kinds = self.kinds.clone();
         kinds.cold_sort();
         kinds.dedup();
-        let nodes = self.nodes.iter().flat_map(NodeSet::iter);
+        let mut sets = Vec::new();
+        for text in &self.nodes {
+            sets.push(super::node_option::find_set(text, scenario)?);
+        }
+        let nodes = sets.iter().flat_map(NodeSet::iter);
         Ok(Bounds {
             from: self.within.as_ref().map_or(Time::ZERO, |within| within.start),
             until: self.within.as_ref().map(|within| within.end),
@@ -198,7 +203,7 @@ pub(super) fn explore(
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
     reserved.push(loaded.reserved_file());
     check_conflicts(&reserved, &[("--html", args.html.html.as_deref())])?;
-    let bounds = args.to_bounds()?;
+    let bounds = args.to_bounds(&loaded.scenario)?;
     let last_node = loaded.scenario.nodes - 1;
     if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::max_node).filter(|node| node.0 > last_node) {
         return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last_node}")));

@@ -1,8 +1,8 @@
-//! The value of `--node` in `replay` and `view`: an id such as n3, or a name that the scenario or the system
-//! file gives to a node.
+//! The values of `--node` in `replay` and `view`, and of `--nodes` in `explore`: an id such as n3, or a name
+//! that the scenario or the system file gives to a node.
 
 use super::Failure;
-use crate::base::id::NodeId;
+use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
 
 /// Maximum number of names that an error lists.
@@ -25,6 +25,17 @@ pub(super) fn find_in_scenario(text: &str, scenario: &Scenario) -> Result<NodeId
     };
     let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
     Err(Failure::usage(format!("--node {text}: there is no {text}; the nodes are {nodes}{absent_note}")))
+}
+
+/// Returns the nodes that `text` stands for: a range of ids, a named node, or all nodes of a role.
+pub(super) fn find_set(text: &str, scenario: &Scenario) -> Result<NodeSet, Failure> {
+    text.parse().or_else(|error| {
+        let is_meant =
+            |name: &str| name == text || name.trim_end_matches(|c: char| c.is_ascii_digit()) == text;
+        let named = (0..).zip(&scenario.names).filter(|(_, name)| is_meant(name));
+        let nodes = NodeSet::from_nodes(named.map(|(id, _)| NodeId(id)));
+        if nodes.is_empty() { Err(Failure::usage(format!("--nodes: {error}"))) } else { Ok(nodes) }
+    })
 }
 
 /// Parses the id of a node in a trace.

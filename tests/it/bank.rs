@@ -63,3 +63,60 @@ fn a_served_node_has_the_role_of_its_id_and_keeps_its_state() {
         assert!(serve(" --set gateways=3", 3, json!("read")).contains("use at least 4 nodes"));
     }
 }
+
+/// Returns a scenario with one replica, a transfer and a read.
+fn to_scenario() -> serde_json::Value {
+    let transfer = json!({ "type": "transfer", "from": 0, "to": 1, "amount": 3 });
+    json!({
+        "name": "small", "nodes": 3, "protocol": { "chain": {} }, "network": { "latency": "5ms" },
+        "workload": { "bank": { "time_limit": "2s" } },
+        "operations": [
+            { "at": "10ms", "node": "gateway0", "request": transfer },
+            { "at": "500ms", "node": "gateway1", "request": { "type": "read" } }
+        ]
+    })
+}
+
+#[test]
+fn explore_does_not_blame_the_loss_of_the_only_replica() {
+    let workspace = Workspace::with("x.json", to_scenario().to_string());
+    let output = run(&workspace, "explore x.json --deviations 1 --kinds wipe --nodes replica --verbose", "");
+    assert_says(&output, 0, &["no disk left", "only of replica0"]);
+}
+
+#[test]
+fn every_command_works_with_roles() {
+    let workspace = Workspace::with("x.json", to_scenario().to_string());
+    let hunt = "hunt --seeds 0..50 --jobs 1 --fail-fast --json --set protocol.chain.local_reads=true";
+    let failure = run(&workspace, hunt, "").json();
+    workspace.write("bad.json", workspace.read(failure["failures"][0]["file"].as_str().unwrap()));
+
+    let lines = [
+        ("check x.json", 0, r#"["gateway0", "gateway1", "replica0"]"#),
+        ("list", 0, "chain"),
+        ("run x.json", 0, "PASS"),
+        ("replay x.json --node replica0", 0, "gateway0 -> replica0"),
+        ("view x.json", 0, "x.html"),
+        ("test -p chain --time-limit 2 --nemesis partition --nemesis-interval 0.2", 0, "PASS"),
+        ("sweep x.json --seeds 0..2 --vary nodes=3,4 --shard 1/2 --out first", 0, "PASS"),
+        ("sweep x.json --seeds 0..2 --vary nodes=3,4 --shard 2/2 --out second", 0, "PASS"),
+        ("merge first second --out all", 0, "PASS"),
+        ("compare all all", 0, "NOT WORSE"),
+        ("explore x.json --deviations 1 --kinds lose --nodes gateway0", 0, "PASS"),
+        ("why bad.json", 0, "via gateway"),
+        ("shrink bad.json", 0, "replica"),
+        ("regress bad.json", 1, "replica"),
+    ];
+    for (line, code, words) in lines {
+        assert_says(&run(&workspace, line, ""), code, &[words]);
+    }
+    assert!(workspace.read("x.html").contains("replica0"));
+
+    // The first two have tests above. The others run no node of a protocol.
+    let mut covered =
+        vec!["hunt", "serve", "judge", "new", "fanout", "spread", "exercise", "guard", "completions", "man"];
+    covered.extend(lines.map(|(line, ..)| line.split(' ').next().unwrap()));
+    for command in rumormill::cli::command().get_subcommands() {
+        assert!(covered.contains(&command.get_name()), "`{}` is not tested with roles", command.get_name());
+    }
+}

@@ -7,14 +7,17 @@ use std::ops::Range;
 
 use super::walks::{Screening, Walker};
 use super::{Protocol, Summary};
+use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::scenario::Scenario;
-use crate::sim::InjectionPoint;
+use crate::scenario::roles::RoleMembers;
 use crate::sim::deviations::Deviation;
-use crate::watch::durable_copies::DurableCopies;
-use crate::workload::Verdict;
+use crate::sim::{InjectionPoint, MultiObserver, Observer};
+use crate::watch::durable_copies::{DurableCopies, IntactDisks};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Problem, Verdict};
 
 /// A prepared scenario that can be rerun with different deviations (injected faults), or reseeded in mid-run.
 pub trait RepeatedRuns {
@@ -84,9 +87,40 @@ impl Judgement {
 
 /// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No
 /// protocol can prevent this. For a counter, `values` is empty, and the result says whether wipes destroyed
-/// every copy of at least one increment.
+/// every copy of at least one increment. Other judges of stored data name no values either, so there it says
+/// whether all disks of the cluster, or of a role that it relies on, were lost.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
-    let mut disks = DurableCopies::new(values);
-    protocol.run(scenario, None, Some(&mut disks));
-    disks.has_lost_all_copies()
+    let mut copies = DurableCopies::new(values);
+    let mut stores = Vec::from_iter(list_stores(protocol, scenario).into_iter().map(IntactDisks::new));
+    let mut observers = MultiObserver(vec![&mut copies]);
+    observers.0.extend(stores.iter_mut().map(|store| store as &mut dyn Observer));
+    let summary = protocol.run(scenario, None, Some(&mut observers));
+
+    let has_lost_store = stores.iter().any(IntactDisks::has_lost_all);
+    copies.has_lost_all_copies()
+        || (values.is_empty() && has_lost_store && summary.problems.iter().all(may_be_lost_data))
+}
+
+/// Returns the sets of nodes that may have the only copies of some data.
+fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>> {
+    let members = scenario.members();
+    let all = Vec::from_iter((0..scenario.nodes).map(NodeId).filter(|node| members.contains(*node)));
+    let Some(layout) = protocol.role_layout(&scenario.protocol) else { return vec![all] };
+
+    let diskless = layout.nodes_without_disks(scenario.nodes);
+    let mut stores = RoleMembers::new(&layout, scenario).with_quorum;
+    stores.push(all);
+    for store in &mut stores {
+        store.retain(|node| !diskless.contains(*node));
+    }
+    stores
+}
+
+/// Returns whether a correct store has this problem once its data is gone. It would not panic, for example.
+fn may_be_lost_data(problem: &Problem) -> bool {
+    use ProblemKind::{Behind, InventedCommit, NoOrder, NonmonotonicPoll, PollSkip, WrittenTwice};
+    // The anomalies of logs and transactions have no such kind.
+    ProblemKind::of(problem).is_none_or(|kind| {
+        matches!(kind, NoOrder | WrittenTwice | Behind | InventedCommit | PollSkip | NonmonotonicPoll)
+    })
 }

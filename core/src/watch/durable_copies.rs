@@ -137,3 +137,40 @@ impl Observer for DurableCopies<'_> {
         false
     }
 }
+
+/// An observer that tracks which of some nodes may still have their data, whatever that is.
+/// A wiped node counts again after a message from a node that has it.
+pub(crate) struct IntactDisks {
+    all: IndexSet<NodeId>,
+    intact: Holders,
+}
+
+impl IntactDisks {
+    pub(crate) fn new(nodes: Vec<NodeId>) -> IntactDisks {
+        let all = IndexSet::from_iter(nodes);
+        IntactDisks { intact: Holders { nodes: all.clone(), was_lost: false }, all }
+    }
+
+    /// Returns whether no disk was intact at some time.
+    pub(crate) fn has_lost_all(&self) -> bool {
+        self.intact.was_lost
+    }
+}
+
+impl Observer for IntactDisks {
+    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
+        match event {
+            TraceEvent::Deliver(envelope, _)
+                if self.intact.nodes.contains(&envelope.src) && self.all.contains(&envelope.dst) =>
+            {
+                self.intact.nodes.insert(envelope.dst);
+            }
+            TraceEvent::Wipe(node) => self.intact.wipe(*node),
+            _ => {}
+        }
+    }
+
+    fn wants_logs(&self) -> bool {
+        false
+    }
+}

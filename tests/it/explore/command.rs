@@ -251,3 +251,13 @@ fn the_page_shows_the_result_and_the_first_failure() {
         "{output:?}"
     );
 }
+
+#[test]
+fn a_store_that_loses_its_only_disk_is_not_broken() {
+    let store = r#"{
+      "name": "one", "nodes": 1, "protocol": { "caspaxos": {} }, "workload": { "lin-kv": { "time_limit": "2s" } },
+      "operations": [{ "at": "100ms", "node": "n0", "request": { "type": "write", "key": 0, "value": 1 } }]
+    }"#;
+    let output = explore(&Workspace::with("weak.json", store), "--deviations 1");
+    assert!(output.code == 0 && output.contains("no disk left"), "{output:?}");
+}
