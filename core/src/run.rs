@@ -21,6 +21,7 @@ pub(crate) mod fault_effects;
 mod figures;
 pub(crate) mod lookahead;
 pub(crate) mod neighbours;
+pub(crate) mod outdated;
 mod panics;
 pub(crate) mod recovery;
 mod repeated_runs;

@@ -10,7 +10,7 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::Mutex;
 
-use rumormill_core::internal::{SavedProgram, Timeline};
+use rumormill_core::internal::{SavedProgram, Timeline, find_unasked_path, find_unknown_setting};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::StopArgs;
@@ -40,8 +40,9 @@ use crate::report::short::{Findings, describe_warning};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::progress::{ProgressOutput, now};
-use crate::run::QuietPanics;
+use crate::run::{Protocol, QuietPanics};
 use crate::scenario::Scenario;
+use crate::scenario::document::Document;
 use crate::workload::Verdict;
 
 mod files;
@@ -340,7 +341,10 @@ impl Regression<'_> {
         let FoundFile { name, error } = file;
         error.clone().map_or(Ok(()), Err)?;
         let started_at = now();
-        let mut loaded = self.load(name)?;
+        let mut loaded = match self.load(name) {
+            Ok(loaded) => loaded,
+            Err(failure) => return self.explain_rejected_setting(name).ok_or(failure),
+        };
         let mut warnings = update_to_system_file(&mut loaded);
         warnings.extend(self.describe_other_nodes(&loaded));
         let path = to_path(name);
@@ -378,7 +382,7 @@ impl Regression<'_> {
         let report = Report::new(&retest.scenario, &retest.summary, Overridden::Yes, "");
         let has_passed = report.outcome() == Verdict::Pass;
         match has_passed
-            .then(|| explain_missing_options(&loaded))
+            .then(|| explain_missing_options(&loaded).or_else(|| explain_outdated(&loaded, &retest)))
             .flatten()
             .or_else(|| explain_untested(&retest))
         {
@@ -388,6 +392,19 @@ impl Regression<'_> {
         result.case.file = Some(name.clone());
         result.case.elapsed = now() - started_at;
         Ok(result)
+    }
+
+    /// Returns the result of a saved failure that cannot be loaded because one of its settings is gone.
+    /// In a scenario that does not list its requests, that is more likely a typing error.
+    fn explain_rejected_setting(&self, name: &str) -> Option<FileResult> {
+        let document = Document::parse(name, &load::read_scenario(name).ok()?).ok()?;
+        document.root().find("operations")?;
+        let entry = self.built_in.find(document.root().find("protocol")?.keys().first()?)?;
+        let reason = explain_unknown_setting(entry.protocol, &document)?;
+        let message = format!("This file proves nothing: {reason}.");
+        let case =
+            Case { details: format!("{message}\n"), message, ..Case::new(name.to_owned(), Outcome::Unknown) };
+        Some(FileResult::without_run(case, crate::report::exit_code(Verdict::Unknown)))
     }
 
     /// Gives a file the verdict and the report of a run. `rows` follow the command that repeats it.
@@ -487,6 +504,22 @@ fn explain_missing_options(loaded: &LoadedScenario<'_>) -> Option<String> {
     })
 }
 
+/// Says so if the nodes no longer have a setting or a rare path of the file.
+fn explain_outdated(loaded: &LoadedScenario<'_>, retest: &Retest) -> Option<String> {
+    if loaded.scenario.program.is_some() {
+        return None;
+    }
+    explain_unknown_setting(loaded.protocol(), &loaded.document).or_else(|| {
+        let path = find_unasked_path(&retest.scenario, &retest.summary)?;
+        Some(format!("no node asks for its rare path `{}`", printable(&path)))
+    })
+}
+
+fn explain_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
+    let setting = find_unknown_setting(protocol, document)?;
+    Some(format!("the protocol has no setting `{}`", printable(&setting)))
+}
+
 /// Says why no run has tested the bug, if the judge has a verdict nevertheless.
 fn explain_untested(retest: &Retest) -> Option<String> {
     let neighbours = retest.neighbours.as_ref()?;
@@ -499,7 +532,7 @@ fn explain_untested(retest: &Retest) -> Option<String> {
         Finding::Pass if neighbours.has_untried_steps => {
             "its faults have not been tried at all steps of their requests; raise --neighbours, or shrink it"
         }
-        Finding::Pass | Finding::Fail => return None,
+        Finding::Pass | Finding::Fail | Finding::NoRarePath => return None,
         Finding::NoVerdict if retest.summary.verdict == Verdict::Unknown => return None,
         Finding::NoVerdict => "wipes destroyed every copy of a value",
         Finding::TooLittleLoad => {

@@ -161,3 +161,24 @@ fn invalid_lists_are_rejected_before_any_run() {
         assert!(error.contains(expected), "{error}");
     }
 }
+
+#[test]
+fn a_saved_failure_whose_rare_path_or_setting_is_gone_has_no_verdict() {
+    let cases = [
+        (json!({ "@rare_paths": { "evict": 1 }, "cache": { "capacity": 8 } }), 0, "1 saved failure passes"),
+        (json!({ "@rare_paths": { "drop": 1 } }), 2, "no node asks for its rare path `drop`"),
+        (json!({ "tries": 3 }), 2, "has no setting `tries`"),
+        (json!({ "cache": { "slots": 1 } }), 2, "has no setting `cache.slots`"),
+        (
+            json!({ "cache": { "slots": { "@vary": [8, 1], "@drawn": 1 } } }),
+            2,
+            "has no setting `cache.slots`",
+        ),
+    ];
+    for (settings, code, words) in cases {
+        let mut file: Value = serde_json::from_str(&to_text(settings)).unwrap();
+        file["operations"] = json!([{ "at": "1ms", "node": "n0", "request": { "type": "echo", "echo": 1 } }]);
+        let workspace = Workspace::with("x.json", file.to_string());
+        assert_says(&run_in(&workspace, "regress x.json --neighbours 3"), code, &[words]);
+    }
+}

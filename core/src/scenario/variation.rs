@@ -160,7 +160,7 @@ impl Choice {
     }
 
     /// Returns the protocol as the nodes of a run get it.
-    pub(super) fn to_drawn(&self, seed: u64) -> Cow<'_, Choice> {
+    pub(crate) fn to_drawn(&self, seed: u64) -> Cow<'_, Choice> {
         let Some(mut settings) = self.parse_if_has("@") else { return Cow::Borrowed(self) };
         settings.take_field(RARE_PATHS);
         for (path, object) in settings.find_objects_with(VARY) {

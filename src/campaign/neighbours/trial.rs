@@ -1,7 +1,7 @@
 //! One run of a saved failure or of a neighbour, and what it shows about the bug.
 
 use rumormill_core::internal::{
-    FaultCoverage, Remark, fault_coverage, may_depend_on_load, with_only_requests,
+    FaultCoverage, Remark, fault_coverage, find_unasked_path, may_depend_on_load, with_only_requests,
 };
 
 use super::pauses::list_steps;
@@ -27,6 +27,8 @@ pub(crate) enum Finding {
     NoEffect,
     /// It passes, but the requests after its last fault got no answer.
     NoAnswer,
+    /// It passes, but no node has asked for one of its rare paths.
+    NoRarePath,
     Pass,
     Fail,
 }
@@ -134,6 +136,7 @@ impl Trial {
             (Verdict::Pass, FaultCoverage::SomeTookEffect) if answers.is_missing() && !has_recovered => {
                 Finding::NoAnswer
             }
+            (Verdict::Pass, _) if find_unasked_path(&scenario, &summary).is_some() => Finding::NoRarePath,
             (Verdict::Pass, FaultCoverage::SomeTookEffect | FaultCoverage::NoneRequested) => Finding::Pass,
         };
         let (pace, last_answer_at) = answers.measure_pace(&scenario);

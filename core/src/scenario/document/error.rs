@@ -31,6 +31,8 @@ pub(super) enum Cause {
     RefusedNull,
     /// The object at the error's path lacks this required key.
     MissingKey(&'static str),
+    /// The type has no field for the key at the error's path.
+    UnknownKey,
     Other,
 }
 
@@ -71,6 +73,17 @@ impl ScenarioError {
     }
 
     crate::former_name!(word => unknown_name(kind: &str, word: &str, allowed: &[&str]) -> ScenarioError);
+
+    pub(super) fn unknown_key(key: &str, allowed: &[&str]) -> ScenarioError {
+        ScenarioError {
+            cause: Box::new(Cause::UnknownKey),
+            ..ScenarioError::unknown_name("key", key, allowed)
+        }
+    }
+
+    pub(crate) fn is_unknown_key(&self) -> bool {
+        *self.cause == Cause::UnknownKey
+    }
 
     /// Prepends a key to the path: the key "gossip" turns "fanout" into "gossip.fanout".
     #[must_use]
@@ -123,7 +136,7 @@ impl de::Error for ScenarioError {
         ScenarioError::new(text.to_string())
     }
     fn unknown_field(key: &str, allowed: &'static [&'static str]) -> ScenarioError {
-        ScenarioError::unknown_name("key", key, allowed)
+        ScenarioError::unknown_key(key, allowed)
     }
     fn unknown_variant(word: &str, allowed: &'static [&'static str]) -> ScenarioError {
         ScenarioError::unknown_name("word", word, allowed)

@@ -44,7 +44,7 @@ impl<'a> WithoutNulls<'a> {
                     if error.path.is_empty() { key.to_owned() } else { format!("{}.{key}", error.path) };
                 Err(self.refusals.iter().find(|refusal| refusal.path == path).cloned().unwrap_or(error))
             }
-            Cause::RefusedNull | Cause::Other => Err(error),
+            Cause::RefusedNull | Cause::UnknownKey | Cause::Other => Err(error),
         }
     }
 }

@@ -88,7 +88,7 @@ impl<'de> Deserializer<'de> for &Item {
         let ItemKind::Object(fields) = &self.kind else { return self.deserialize_any(visitor) };
         match fields.first() {
             None => visitor.visit_unit(),
-            Some((key, item)) => Err(ScenarioError::unknown_name("key", key, &[]).in_child(key, item)),
+            Some((key, item)) => Err(ScenarioError::unknown_key(key, &[]).in_child(key, item)),
         }
     }
 
