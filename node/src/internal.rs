@@ -8,7 +8,7 @@ use crate::node::log::LogQueue;
 pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
 pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, with_rare_paths};
-pub use crate::node::roles::layout::RoleLayout;
+pub use crate::node::roles::layout::{RoleLayout, list_diskless_nodes, show_to_handlers};
 use crate::node::{ClusterState, Context, Node, QueuedEffect, View};
 
 /// Returns the queue to which a handler's notes go, if they are read.

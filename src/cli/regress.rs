@@ -398,7 +398,7 @@ impl Regression<'_> {
     /// In a scenario that does not list its requests, that is more likely a typing error.
     fn explain_rejected_setting(&self, name: &str) -> Option<FileResult> {
         let document = Document::parse(name, &load::read_scenario(name).ok()?).ok()?;
-        document.root().find("operations")?;
+        document.root().child("operations")?;
         let entry = self.built_in.find(document.root().find("protocol")?.keys().first()?)?;
         let reason = explain_unknown_setting(entry.protocol, &document)?;
         let message = format!("This file proves nothing: {reason}.");

@@ -5,6 +5,8 @@
 
 use std::ops::Range;
 
+use rumormill_node::internal::list_diskless_nodes;
+
 use super::walks::{Screening, Walker};
 use super::{Protocol, Summary};
 use crate::base::id::NodeId;
@@ -107,7 +109,7 @@ fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>>
     let all = Vec::from_iter((0..scenario.nodes).map(NodeId).filter(|node| members.contains(*node)));
     let Some(layout) = protocol.role_layout(&scenario.protocol) else { return vec![all] };
 
-    let diskless = layout.nodes_without_disks(scenario.nodes);
+    let diskless = list_diskless_nodes(&layout, scenario.nodes);
     let mut stores = RoleMembers::new(&layout, scenario).with_quorum;
     stores.push(all);
     for store in &mut stores {

@@ -2,7 +2,7 @@
 //! `names`: gateway0, replica0, replica1 and so on. Other scenarios may have such names, too, so only the
 //! protocol tells whether there are roles.
 
-use rumormill_node::internal::{NodeLabels, RoleLayout};
+use rumormill_node::internal::{NodeLabels, RoleLayout, show_to_handlers};
 
 use super::document::{Document, ScenarioError};
 use super::{Choice, Scenario};
@@ -88,6 +88,6 @@ impl Scenario {
     /// Calls the nodes by the names of their roles for as long as the result lives. Every run must do so,
     /// because a node can print an id.
     pub(crate) fn show_roles<N: Node>(&self) -> Option<NodeLabels> {
-        layout_of::<N>(&self.protocol).map(|layout| layout.show_names(self.nodes))
+        layout_of::<N>(&self.protocol).map(|layout| show_to_handlers(&layout, self.nodes))
     }
 }

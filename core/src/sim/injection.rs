@@ -30,7 +30,7 @@ pub struct InjectionPoint {
     pub bears: bool,
 }
 
-/// The deliveries of all messages that were sent, by time, sender and receiver, and then in the order of sending.
+/// The deliveries of all sent messages, by time, sender and receiver, and then in the order of sending.
 type SendLog = BTreeMap<(Time, NodeId, NodeId), Vec<Delivery>>;
 
 /// The deviations of a run, and the injection points recorded so far.
@@ -190,7 +190,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.adjusts_deliveries = true;
     }
 
-    /// Returns the deliveries of the messages with this envelope, in the order in which deviations number them.
+    /// Returns the deliveries of the messages with this envelope, in the order of sending.
     pub(crate) fn list_deliveries(&self, Envelope { src, dst, sent }: Envelope) -> &[Delivery] {
         let sends = self.fault_injector.as_ref().and_then(|injector| injector.sends.as_ref());
         sends.and_then(|sends| sends.get(&(sent, src, dst))).map_or(&[], Vec::as_slice)
@@ -220,7 +220,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     crate::former_name!(missed => missed_deviations(self: &Self) -> Vec<usize>);
 
-    /// Applies the matching deviations, in their order, to the planned `delivery` of a message that is sent now.
+    /// Applies the matching deviations in order to the planned `delivery` of a message that is sent now.
     #[cold]
     #[inline(never)]
     pub(super) fn inject_message_fault(

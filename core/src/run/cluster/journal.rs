@@ -86,8 +86,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         sim.digest()
     }
 
-    /// Returns a fresh simulator with its notes, which has run as far as the present one, but with the present
-    /// deviations of the scenario. It logs its sends.
+    /// Returns a fresh simulator with its notes, which has run as far as the present one, but with the
+    /// present deviations of the scenario. It logs its sends.
     pub(super) fn rebuild_sim(&self) -> (Simulation<'static, N>, LogQueue) {
         let mut sim = build_sim::<N>(&self.scenario);
         let log = LogQueue::default();

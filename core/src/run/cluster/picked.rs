@@ -1,7 +1,7 @@
 //! Methods of a cluster that control one message in flight.
 //!
-//! A scenario file names a message by its sending, which is in the past. So each change becomes a deviation of
-//! the scenario, and the run so far is repeated with it. The message has not arrived, so no node can tell.
+//! A scenario file names a message by its sending, which is in the past. So each change becomes a deviation
+//! of the scenario, and the run so far is repeated with it. The message has not arrived, so no node can tell.
 
 use super::{Cluster, InFlight, NANOSECOND};
 use crate::base::sort::ColdSort as _;
@@ -18,6 +18,7 @@ const DELAY_STEP: Span = Span::from_nanos(1_000);
 
 /// A handle to one copy of a message between nodes, from [`Cluster::pick`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Picked {
     sent: Sent,
     /// The index among the [`Fate`]s of the message.
@@ -83,8 +84,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Other messages that would arrive first stay in flight, and follow it 1 µs apart. Timers fire as usual.
     ///
     /// # Panics
-    /// If the message has arrived or is lost, or if it would have to overtake others on a link that keeps their
-    /// order.
+    /// If the message has arrived or is lost, or if it would have to overtake others on a link that keeps
+    /// their order.
     #[track_caller]
     pub fn deliver_message(&mut self, message: Picked) {
         if let Fate::Held(earliest) = self.pending_fate(message) {

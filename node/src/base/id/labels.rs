@@ -2,7 +2,7 @@
 //!
 //! They belong to one scenario or run, which owns a [`NodeLabels`]. `Display` takes no argument, so a thread
 //! finds them by a weak reference, and only while their owner lives. Files, traces and digests have ids, as
-//! `Debug` and `Serialize` write them. Every host shows the names of roles to its handlers, and lets them parse.
+//! `Debug` and `Serialize` write them. In every host, handlers print and parse the names of roles.
 
 use std::cell::RefCell;
 use std::sync::{Arc, Weak};

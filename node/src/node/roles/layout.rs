@@ -45,7 +45,17 @@ impl RoleIds {
 
 /// Shows the names of the roles of `N` to its handlers, if it has roles.
 pub(crate) fn show_role_names<N: Node>(config: &N::Config, id_count: u32) -> Option<NodeLabels> {
-    RoleLayout::of::<N>(config).map(|layout| layout.show_names(id_count))
+    RoleLayout::of::<N>(config).map(|layout| show_to_handlers(&layout, id_count))
+}
+
+/// Lets handlers on the calling thread print and parse ids as the names of roles, while the result lives.
+pub fn show_to_handlers(layout: &RoleLayout, id_count: u32) -> NodeLabels {
+    NodeLabels::show_to_handlers(layout.to_names(id_count))
+}
+
+/// Returns the nodes of the roles that have no durable state.
+pub fn list_diskless_nodes(layout: &RoleLayout, id_count: u32) -> NodeSet {
+    NodeSet::from_nodes(layout.0.iter().filter(|role| !role.has_disk).flat_map(|role| role.nodes(id_count)))
 }
 
 impl RoleLayout {
@@ -61,11 +71,6 @@ impl RoleLayout {
             names.extend((0..role.nodes(id_count).count()).map(|index| format!("{}{index}", role.name)));
         }
         names
-    }
-
-    /// Lets handlers on the calling thread print and parse ids as these names, while the result lives.
-    pub fn show_names(&self, id_count: u32) -> NodeLabels {
-        NodeLabels::show_to_handlers(self.to_names(id_count))
     }
 
     /// Orders the names of all nodes by the roles that they name, if all name one.
@@ -94,11 +99,6 @@ impl RoleLayout {
     /// Returns the role with the longest name that the name of a node contains.
     fn find_named_role(&self, node_name: &str) -> Option<&RoleIds> {
         self.0.iter().filter(|role| role.is_named_in(node_name)).max_by_key(|role| role.name.len())
-    }
-
-    /// Returns the nodes of the roles that have no durable state.
-    pub fn nodes_without_disks(&self, id_count: u32) -> NodeSet {
-        NodeSet::from_nodes(self.0.iter().filter(|role| !role.has_disk).flat_map(|role| role.nodes(id_count)))
     }
 
     /// Returns the nodes of the roles that clients never use.

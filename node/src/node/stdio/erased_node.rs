@@ -33,8 +33,8 @@ pub(super) enum WireEffect {
 pub(super) trait ErasedNode {
     /// Starts the node, from the state in the folder if there is one.
     ///
-    /// The effects of a first start are applied only at the next input or after a delay, because peers may not
-    /// have started yet.
+    /// The effects of a first start are applied only at the next input or after a delay, because peers may
+    /// not have started yet.
     fn start(
         &mut self,
         me: NodeId,
