@@ -12,7 +12,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{DiskModel, SystemChoices};
+use rumormill_core::internal::{DEFAULT_PATIENCE, DiskModel, SystemChoices};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -307,7 +307,7 @@ impl Deployment {
     }
 
     pub(crate) fn patience(&self) -> Span {
-        self.patience.unwrap_or(Span::from_secs(600))
+        self.patience.unwrap_or(DEFAULT_PATIENCE)
     }
 
     /// Returns the time that a packet takes.

@@ -79,6 +79,7 @@
 //! | see the requests of clients and the judges of their results | [`workload`] |
 //! | run scenarios in your tests | [`run::assert_seeds_pass`], [`run`], [`scenario`] |
 //! | test that the replicas of a CRDT converge | [`workload::convergence`] |
+//! | test a consensus library, or a transport | [`workload::replicated_log`], [`workload::channel`] |
 //! | check a cluster against a model of your own | [`workload::model`] |
 //! | have several kinds of nodes in a cluster | [`Roles`](node::Roles) |
 //! | write a workload and its judge | [`Workload`](workload::Workload) |
@@ -196,9 +197,9 @@ pub mod workload {
     #[doc(inline)]
     pub use rumormill_core::workload::{
         Citation, Entry, EntryOf, EventCollector, Evidence, FaultClass, FaultPeriod, Figure, HistoryIndex,
-        Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, RunFigures,
-        Synopsis, Times, Verdict, Workload, broadcast, convergence, counter, echo, evidence, g_set, lin_kv,
-        membership, model, txn, unique_ids,
+        Judged, LoadExtension, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
+        RunFigures, Synopsis, Times, Verdict, Workload, broadcast, channel, convergence, counter, echo,
+        evidence, g_set, lin_kv, membership, model, replicated_log, txn, unique_ids,
     };
 
     /// Clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's

@@ -43,6 +43,8 @@ pub struct ProtocolEntry {
     pub workload_about: &'static str,
     /// The faults that a correct protocol must tolerate in this workload.
     pub survives: &'static [FaultClass],
+    /// The number of nodes, if the workload needs exactly that many.
+    pub(crate) node_count: Option<u32>,
     /// Runs the protocol in virtual time.
     pub protocol: &'static dyn Protocol,
     /// The program that `protocol` runs, if it is no node in Rust.
@@ -217,6 +219,7 @@ impl Protocols {
             workload: N::Workload::NAME,
             workload_about: N::Workload::ABOUT,
             survives: N::Workload::SURVIVES,
+            node_count: N::Workload::NODE_COUNT,
             protocol: compiled.protocol,
             program: None,
             figures: N::Workload::METRICS,

@@ -23,6 +23,7 @@ pub(crate) mod lookahead;
 pub(crate) mod neighbours;
 pub(crate) mod outdated;
 mod panics;
+pub(crate) mod patience;
 pub(crate) mod recovery;
 mod repeated_runs;
 pub(crate) mod role_names;

@@ -217,8 +217,11 @@ pub fn maelstrom_timeout(workload: &str, latency: Span) -> Span {
     }
 }
 
+/// The time to settle, unless the user sets it.
+pub(crate) const DEFAULT_SETTLE: Span = Span::from_secs(10);
+
 fn default_settle_time() -> Span {
-    Span::from_secs(10)
+    DEFAULT_SETTLE
 }
 
 pub(crate) const fn default_max_events() -> u64 {

@@ -29,6 +29,7 @@ pub use crate::base::figure::{Figure, Metric, Times};
 pub use history::{Entry, EntryOf, HistoryIndex, Operation, Outcome, Phase, ReadOrWrite, Reason};
 
 pub mod broadcast;
+pub mod channel;
 pub(crate) mod citation;
 pub mod convergence;
 pub mod counter;
@@ -51,6 +52,7 @@ pub(crate) mod problem_kind;
 pub(crate) mod problem_titles;
 pub(crate) mod recovery;
 pub(crate) mod remarks;
+pub mod replicated_log;
 pub(crate) mod request_texts;
 mod run_context;
 mod set;
@@ -116,6 +118,10 @@ pub trait Workload: Interface {
     /// Names, or prefixes of names, of the figures that need events from the nodes.
     /// External programs emit no such events.
     const ANNOUNCED: &'static [&'static str] = &[];
+    /// The number of nodes, if the workload needs exactly that many. Tests and hunts then use it by default.
+    const NODE_COUNT: Option<u32> = None;
+    /// Lets the load go on after its time limit, in a workload without a final request, and for nodes in Rust.
+    const LOAD_EXTENSION: Option<LoadExtension<Self>> = None;
     /// Settings in the scenario file: a [`Load`], or a type that contains one with `#[serde(flatten)]`.
     type Config: AsRef<Load> + Clone + fmt::Debug + Default + Serialize + DeserializeOwned + JsonSchema;
     /// Collector for the events that nodes emit during a run.
@@ -289,6 +295,18 @@ pub trait Workload: Interface {
         Self::judge_by(config, history, collector, run_context).strict
     }
 }
+
+/// A function that returns the next operations of a load that goes on, or none if the cluster may settle.
+///
+/// It is called when the load has ended, and again after each batch. The operations must be in the order of
+/// their times, later than [`RunContext::ended`], and of [`Phase::Final`]. If they have not stopped when
+/// the run has waited long enough, it is judged without settling.
+pub type LoadExtension<W> = fn(
+    &<W as Workload>::Config,
+    &[EntryOf<W>],
+    &<W as Workload>::Witness,
+    &RunContext<'_>,
+) -> Vec<Operation<<W as Interface>::Request>>;
 
 /// Client state that decides which requests follow, for workloads whose requests depend on earlier responses.
 ///

@@ -1,6 +1,7 @@
 //! The requests, responses and events of the built-in workloads. Their clients and judges are in `rumormill`.
 
 pub mod broadcast;
+pub mod channel;
 pub mod convergence;
 pub mod counter;
 pub mod echo;
@@ -9,4 +10,5 @@ pub mod kafka;
 pub mod lin_kv;
 pub mod membership;
 pub mod model;
+pub mod replicated_log;
 pub mod unique_ids;

@@ -29,6 +29,9 @@ use crate::sweep::findings::COST;
 use crate::sweep::folder::stored_figure_keys;
 use crate::sweep::short_form;
 use crate::watch::trace_reader::is_trace;
+use crate::workload::Workload as _;
+use crate::workload::channel::Channel;
+use crate::workload::replicated_log::ReplicatedLog;
 
 mod edges;
 mod file;
@@ -544,6 +547,13 @@ pub(super) fn unknown_workload(protocols: &Protocols, name: &str) -> ScenarioErr
         let text = "the workload `convergence` is only for nodes in Rust, which supply its types. To compare the \
                     replicas of a program, write a system file with a check that has `equal = true` \
                     (docs/guides/crdts.md)";
+        return ScenarioError::at("", text);
+    }
+    if [Channel::NAME, ReplicatedLog::NAME].contains(&name) {
+        let text = format!(
+            "the workload `{name}` is only for your own nodes in Rust, whose events it judges \
+             (docs/reference/workloads.md)"
+        );
         return ScenarioError::at("", text);
     }
     let names = Vec::from_iter(protocols.one_for_each_workload().map(|entry| entry.workload));

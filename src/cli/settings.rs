@@ -82,7 +82,7 @@ impl ScenarioArgs {
             scenario_file: None,
             workload: workload.to_owned(),
             protocol,
-            node_count: self.network.node_count,
+            node_count: self.network.node_count.or_else(|| protocols.default_for(workload)?.node_count),
             network: self.network.to_settings()?,
             load: self.clients.to_settings(),
             transactions: TransactionSettings {

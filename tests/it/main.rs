@@ -18,6 +18,7 @@ mod bank;
 mod bridge;
 mod built_ins;
 mod by_hand;
+mod channel;
 mod cli;
 mod convergence;
 mod data_folder;
@@ -57,6 +58,7 @@ mod node_logs;
 mod node_states;
 mod own_node;
 mod panic_hook;
+mod patience;
 mod pictures;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;
@@ -69,6 +71,7 @@ mod released_files;
 mod released_surface;
 mod replay;
 mod replicas;
+mod replicated_log;
 mod report_warnings;
 #[cfg(unix)]
 mod reports;

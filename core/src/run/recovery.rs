@@ -150,7 +150,7 @@ impl PastFaults {
     }
 
     /// Returns the members that are not down forever.
-    fn survivors(&self) -> Vec<NodeId> {
+    pub(super) fn survivors(&self) -> Vec<NodeId> {
         let gone: Vec<_> = self.faults.iter().filter_map(Fault::permanently_down).collect();
         self.members.iter().filter(|node| gone.iter().all(|nodes| !nodes.contains(*node))).collect()
     }
@@ -166,6 +166,8 @@ pub struct Recovery {
     undecided: Option<Problem>,
     /// Whether the run had faults, and the cluster has recovered from them.
     has_succeeded: bool,
+    /// Whether the cluster has served the check, and the judge must see the events that this has caused.
+    pub(super) awaits_events: bool,
     /// Says what the check could not confirm, although that is no failure.
     pub warning: Option<(String, WarningKind)>,
     ended: Time,
@@ -333,7 +335,10 @@ fn check_cluster(
             warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
         }
         None if recovery.undecided.is_some() => {}
-        None => recovery.has_succeeded = !past.faults.is_empty() && !past.survivors().is_empty(),
+        None => {
+            recovery.has_succeeded = !past.faults.is_empty() && !past.survivors().is_empty();
+            recovery.awaits_events = shape.is_judged_by_events;
+        }
     }
     recovery.warning = warning.map(|text| (text, kind));
     if !problems.is_empty() {

@@ -8,6 +8,8 @@ use rumormill_node::internal::RoleLayout;
 
 use super::explicit;
 use super::panics::{RunEnd, catch_node_panic};
+use super::patience::Limit;
+use super::patience::simulated::{LoadExtender, Wait};
 use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery_of_roles, check_simulation};
 use super::run_options::{Additions, Detail, RunOptions};
 use super::snapshot_cache::SnapshotCache;
@@ -22,7 +24,7 @@ use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::base::typed::Typed;
 use crate::base::value::Value;
-use crate::node::{EventOf, Node, Violation};
+use crate::node::{EventOf, Invariants, Node, Violation};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
@@ -123,13 +125,13 @@ fn run_and_judge<N: Node<Workload: Workload>>(
         let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);
         let sim = with_driver(build_sim(scenario, setup, &supervision, detail.has_digest()), driver);
         let mut traffic = Traffic::new(scenario.nodes, regions, of_run).with_value_sizes(value_sizes);
-        let run = run_to_end(sim, scenario.max_events, Some(&mut traffic));
+        let run = run_to_end(sim, scenario, Some(&mut traffic));
         let (summary, recovery) = summarize_run::<N>(scenario, plan, run, detail, &mut held);
         let names = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
         (summary.with_bytes(traffic.finish(), &names), recovery)
     } else {
         let sim = with_driver(build_sim(scenario, setup, &supervision, detail.has_digest()), driver);
-        summarize_run::<N>(scenario, plan, run_to_end(sim, scenario.max_events, of_run), detail, &mut held)
+        summarize_run::<N>(scenario, plan, run_to_end(sim, scenario, of_run), detail, &mut held)
     };
     recovery.extend_run(&mut summary, held, observer);
     summary
@@ -177,7 +179,7 @@ pub(super) type CollectorOf<N> = <<N as Node>::Workload as Workload>::Witness;
 pub(super) type JudgedSim<'a, N> = Sim<'a, N, CollectorOf<N>>;
 
 /// The parts of a run's setup that its summary contains.
-struct RunPlan {
+pub(super) struct RunPlan {
     members: Members,
     fault_count: usize,
     storm_end: Time,
@@ -199,19 +201,22 @@ impl RunPlan {
     }
 
     /// Returns the summary of a run, whether or not it ended normally.
-    fn summary<N: Node<Workload: Workload>>(
-        self,
+    /// With `positions`, only these entries of the history are judged.
+    pub(super) fn summary<N: Node<Workload: Workload>>(
+        &self,
         scenario: &Scenario,
         load: &<N::Workload as Workload>::Config,
         sim: &JudgedSim<'_, N>,
+        positions: Option<&[usize]>,
         problem: Option<Problem>,
         detail: Detail<'_>,
     ) -> Summary {
-        let RunPlan { members, fault_count, storm_end, settled, .. } = self;
+        let RunPlan { ref members, fault_count, storm_end, settled, .. } = *self;
         let ListedFaults { faults, cut_by, untouched } = list_faults(sim, fault_count);
         let log = sim.fault_history();
-        let run_context = context(sim, &members, &log);
-        let (history, collector, counters) = (sim.history(), sim.collector(), sim.counters());
+        let run_context = context(sim, members, &log);
+        let (collector, counters) = (sim.collector(), sim.counters());
+        let history = &*select(sim.history(), positions);
         let unused = list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>());
         let mut summary = summarize_excusing::<N::Workload>(
             unused,
@@ -222,7 +227,11 @@ impl RunPlan {
             counters,
             detail.figures(),
         );
-        summary.number_operations(|| sim.operation_indices());
+        summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
+        if N::Workload::final_request().is_none() {
+            // Nodes may refuse the requests of a load that goes on.
+            summary.stats.final_answers = Default::default();
+        }
         let has_no_load = || history.iter().all(|entry| entry.phase == Phase::Final);
         if summary.verdict == Verdict::Unknown && has_no_load() && N::invariants().can_fail() {
             summary.pass_by_invariants();
@@ -255,22 +264,37 @@ impl RunPlan {
     }
 }
 
+fn select<'a, T: Clone>(items: &'a [T], positions: Option<&[usize]>) -> Cow<'a, [T]> {
+    positions
+        .map_or(Cow::Borrowed(items), |positions| positions.iter().map(|at| items[*at].clone()).collect())
+}
+
 fn summarize_run<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     plan: RunPlan,
-    run: FinishedRun<'_, N, CollectorOf<N>>,
+    run: JudgedRun<'_, N>,
     detail: Detail<'_>,
     held: &mut HeldEvents,
 ) -> (Summary, Recovery) {
-    let FinishedRun { sim, problem, reached } = run;
-    let (load, has_deviations) = (scenario.workload_config::<N::Workload>(), plan.has_deviations);
-    let mut summary = plan.summary::<N>(scenario, &load, &sim, problem, detail);
-    let (mut sim, mut recovery) = (with_next_observer(sim, held.as_observer()), Recovery::default());
-    if summary.verdict != Verdict::Fail {
-        recovery = recover(scenario, &load, &mut sim, has_deviations);
-        recovery.judge(&mut summary);
-        super::warnings::add_warnings(&mut summary, recovery.warning.take());
+    let JudgedRun { run: FinishedRun { sim, problem, reached }, mut invariants, unmet, load_limit } = run;
+    let load = scenario.workload_config::<N::Workload>();
+    let mut summary = plan.summary::<N>(scenario, &load, &sim, None, problem, detail);
+    let mut sim = with_next_observer(sim, held.as_observer());
+
+    let mut recovery = Recovery::default();
+    if unmet.is_some() || summary.has_only_eventual_problems() {
+        let mut wait = Wait { scenario, load: &load, plan: &plan, detail, sim: &mut sim };
+        match load_limit {
+            Some(limit) => summary.name_limit(limit, scenario),
+            None => recovery = wait.extend_settling(&mut summary, &mut invariants, unmet),
+        }
     }
+    if summary.verdict != Verdict::Fail {
+        recovery = recover(scenario, &load, &plan, &mut sim);
+    }
+    recovery.judge(&mut summary);
+    super::warnings::add_warnings(&mut summary, recovery.warning.take());
+
     let summary = with_reached(summary, reached)
         .check_endless_messages(|| !recovery.has_failed() && sim.sends_forever(MAX_EVENTS_AFTER_END))
         .with_setting_warnings(scenario, &scenario.review_settings::<N>())
@@ -283,8 +307,8 @@ fn summarize_run<N: Node<Workload: Workload>>(
 fn recover<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     load: &<N::Workload as Workload>::Config,
+    plan: &RunPlan,
     sim: &mut JudgedSim<'_, N>,
-    has_deviations: bool,
 ) -> Recovery {
     let FaultHistory { faults, members, storm_end } = sim.fault_history();
     let past = PastFaults {
@@ -292,14 +316,18 @@ fn recover<N: Node<Workload: Workload>>(
         faults: faults.to_vec(),
         wipes: sim.wipes().to_vec(),
         storm_end,
-        has_deviations,
+        has_deviations: plan.has_deviations,
         has_client_programs: false,
         limit: None,
     };
     let roles = scenario.members_by_role::<N>();
-    check_simulation(sim, None, &|cluster| {
+    let recovery = check_simulation(sim, None, &|cluster| {
         check_recovery_of_roles::<N::Workload>(scenario, &roles, load, &past, cluster)
-    })
+    });
+    if !recovery.awaits_events || recovery.has_failed() {
+        return recovery;
+    }
+    Wait { scenario, load, plan, detail: Detail::NoDigest, sim }.await_events(recovery, &past)
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.
@@ -369,8 +397,9 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         if !self.scenario.expect.bounds.is_empty() && self.scenario.measures_bytes() {
             return self.judge_in_full(deviations);
         }
-        let FinishedRun { mut sim, problem, .. } =
-            run_to_end(self.sim(deviations), self.scenario.max_events, None);
+        let JudgedRun { run: FinishedRun { mut sim, problem, .. }, unmet, .. } =
+            run_to_end(self.sim(deviations), &self.scenario, None);
+        let plan = RunPlan { has_deviations: !deviations.is_empty(), ..RunPlan::from_setup(&self.setup) };
         self.serialization_check = sim.serialization_check();
         let Setup { members, .. } = &self.setup;
         let log = sim.fault_history();
@@ -379,15 +408,18 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.collector(), &run_context);
         // Most runs pass. Then no further details are needed.
         if problem.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
-            if recover(&self.scenario, &self.load, &mut sim, !deviations.is_empty()).prevents_pass() {
+            if recover(&self.scenario, &self.load, &plan, &mut sim).prevents_pass() {
                 return self.judge_in_full(deviations);
             }
             return Judgement { missed, ..Judgement::PASSES };
         }
-        let plan = RunPlan::from_setup(&self.setup);
-        let mut summary = plan.summary::<N>(&self.scenario, &self.load, &sim, problem, Detail::NoDigest);
+        let mut summary =
+            plan.summary::<N>(&self.scenario, &self.load, &sim, None, problem, Detail::NoDigest);
+        if unmet.is_some() || summary.has_only_eventual_problems() {
+            return self.judge_in_full(deviations);
+        }
         if summary.verdict != Verdict::Fail {
-            recover(&self.scenario, &self.load, &mut sim, !deviations.is_empty()).judge(&mut summary);
+            recover(&self.scenario, &self.load, &plan, &mut sim).judge(&mut summary);
         }
         let summary = summary
             .with_setting_warnings(&self.scenario, &self.scenario.review_settings::<N>())
@@ -419,7 +451,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         // Invariants and the count of bytes must see a run from its start, so such a run cannot resume from a
         // snapshot.
         let is_observed = self.scenario.measures_bytes() || !N::invariants().is_empty();
-        if is_observed || self.scenario.nodes > MAX_SNAPSHOT_NODES {
+        if is_observed || N::Workload::LOAD_EXTENSION.is_some() || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(SnapshotUnsupported);
         }
         let _names = self.scenario.show_roles::<N>();
@@ -429,7 +461,9 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             .snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), supervision, false))?;
         sim.report_handlers_to(supervision.status());
         sim.reseed(reseed);
-        let mut run = run_to_end(sim, scenario.max_events, None);
+        let plan = RunPlan::from_setup(setup);
+        let mut judged = run_to_end(sim, scenario, None);
+        let run = &mut judged.run;
         let log = run.sim.fault_history();
         let run_context = context(&run.sim, &setup.members, &log);
         // Most runs pass. Then no further details are needed.
@@ -437,15 +471,14 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             && scenario.expect.bounds.is_empty()
             && passes::<N::Workload>(load, run.sim.history(), run.sim.collector(), &run_context)
         {
-            if !recover(scenario, load, &mut run.sim, !setup.deviations.is_empty()).prevents_pass() {
+            if !recover(scenario, load, &plan, &mut run.sim).prevents_pass() {
                 return Ok(None);
             }
             let setup = Setup { reseed: Some(reseed), ..setup.clone() };
             return Ok(run_and_judge(scenario, setup, Detail::NoDigest, None, None).fingerprint(scenario));
         }
-        let plan = RunPlan::from_setup(setup);
         let (summary, _) =
-            summarize_run::<N>(scenario, plan, run, Detail::NoDigest, &mut HeldEvents::default());
+            summarize_run::<N>(scenario, plan, judged, Detail::NoDigest, &mut HeldEvents::default());
         Ok(summary.fingerprint(scenario))
     }
 }
@@ -476,13 +509,28 @@ pub struct FinishedRun<'a, N: Node, W> {
     pub reached: Vec<(&'static str, bool)>,
 }
 
+/// A cluster of nodes in Rust after its run, with what is needed to wait longer.
+struct JudgedRun<'a, N: Node<Workload: Workload>> {
+    run: FinishedRun<'a, N, CollectorOf<N>>,
+    invariants: Invariants<N>,
+    /// The `eventually` condition that is the problem of the run.
+    unmet: Option<Violation>,
+    /// The limit that has ended a load that went on.
+    load_limit: Option<Limit>,
+}
+
 /// Runs a cluster to its end, and checks the invariants of its nodes.
-fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
-    sim: Sim<'a, N, W>,
-    max_events: u64,
+fn run_to_end<'a, N: Node<Workload: Workload>>(
+    mut sim: JudgedSim<'a, N>,
+    scenario: &Scenario,
     observer: Option<&'a mut dyn Observer>,
-) -> FinishedRun<'a, N, W> {
-    run_with_guard(sim, max_events, observer, None)
+) -> JudgedRun<'a, N> {
+    let mut invariants = N::invariants();
+    let mut extender = LoadExtender::<N>::attach(scenario, &mut sim);
+    let mut go_on =
+        |sim: &mut JudgedSim<'a, N>| extender.as_mut().is_some_and(|extender| extender.go_on(sim));
+    let (run, unmet) = run_in_stages(sim, scenario.max_events, observer, None, &mut invariants, &mut go_on);
+    JudgedRun { run, invariants, unmet, load_limit: extender.and_then(|extender| extender.limit) }
 }
 
 /// Decides after each event whether a run ends with a problem.
@@ -507,36 +555,57 @@ pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: Sim<'a, N, W>,
     max_events: u64,
     observer: Option<&'a mut dyn Observer>,
-    mut abort: Option<Guard<'_, 'a, N, W>>,
+    abort: Option<Guard<'_, 'a, N, W>>,
 ) -> FinishedRun<'a, N, W> {
+    run_in_stages(sim, max_events, observer, abort, &mut N::invariants(), &mut |_| false).0
+}
+
+/// Like [`run_with_guard`], but at each end `go_on` may postpone it, and returns whether it has.
+/// Also returns the `eventually` condition that does not hold in the end.
+fn run_in_stages<'a, N: Node, W: EventCollector<EventOf<N>>>(
+    sim: Sim<'a, N, W>,
+    max_events: u64,
+    observer: Option<&'a mut dyn Observer>,
+    mut abort: Option<Guard<'_, 'a, N, W>>,
+    invariants: &mut Invariants<N>,
+    go_on: &mut dyn FnMut(&mut Sim<'a, N, W>) -> bool,
+) -> (FinishedRun<'a, N, W>, Option<Violation>) {
     let mut sim = match observer {
         Some(observer) => sim.with_observer(observer),
         None => sim,
     };
-    let (mut invariants, mut broken, mut aborted) = (N::invariants(), None, None);
+    let (mut broken, mut aborted) = (None, None);
     // After a panic the simulator is in an inconsistent state, and is only read.
-    let outcome = catch_node_panic(|| match invariants.is_empty() && abort.is_none() {
-        true => sim.run(),
-        false => {
-            let check = |sim: &Sim<'a, N, W>| {
-                broken = invariants.check(sim);
-                aborted = abort.as_mut().and_then(|abort| abort(sim));
-                broken.is_none() && aborted.is_none()
+    let outcome = catch_node_panic(|| {
+        loop {
+            let outcome = if invariants.is_empty() && abort.is_none() {
+                Some(sim.run())
+            } else {
+                sim.run_with_checks(|sim: &Sim<'a, N, W>| {
+                    broken = invariants.check(sim);
+                    aborted = abort.as_mut().and_then(|abort| abort(sim));
+                    broken.is_none() && aborted.is_none()
+                })
             };
-            sim.run_with_checks(check).unwrap_or(RunOutcome::Done)
+            if outcome != Some(RunOutcome::Done) || !go_on(&mut sim) {
+                return outcome.unwrap_or(RunOutcome::Done);
+            }
         }
     });
     // The notes of a handler that panicked are still to be reported.
     sim.report_logs();
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
-    let to_problem = |Violation { name, text }| Problem::new(ProblemKind::Invariant.with_detail(name), text);
-    let problem = broken.or(unmet).map(to_problem).or(aborted);
+    let problem = broken.as_ref().or(unmet.as_ref()).map(to_problem).or(aborted);
     let problem = problem.or_else(|| find_abnormal_end(&sim, outcome, max_events));
     if problem.is_none() {
         sim.report_in_flight();
     }
-    FinishedRun { sim, problem, reached: invariants.reached() }
+    (FinishedRun { sim, problem, reached: invariants.reached() }, unmet)
+}
+
+pub(super) fn to_problem(violation: &Violation) -> Problem {
+    Problem::new(ProblemKind::Invariant.with_detail(violation.name), violation.text.clone())
 }
 
 /// Runs a simulation until `is_done`, which is asked after each event.

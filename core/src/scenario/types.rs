@@ -163,6 +163,10 @@ impl Scenario {
             Err(error) if has_unused_size::<W>() => return Err(without_size_key(error)),
             Err(error) => return Err(error),
         };
+        if let Some(count) = W::NODE_COUNT.filter(|count| *count != self.members().present_count()) {
+            let text = format!("the workload `{}` needs exactly {count} nodes", W::NAME);
+            return Err(document.locate_error(ScenarioError::at("nodes", text)));
+        }
         let invalid_setting =
             size_key_error(W::NAME, config.as_ref()).or_else(|| W::problem_in(&config, &self.members()));
         let (operation_count, time_limit) = (W::expected(&config), W::time_limit(&config));

@@ -46,6 +46,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         messages
     }
 
+    /// Returns true only if time alone can change nothing, because no message, timer or sync is pending.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        let may_sync = N::DURABILITY.needs_sync();
+        self.in_flight.len() == 0 && self.alarms.len() == 0 && self.service_queue.is_idle() && !may_sync
+    }
+
     /// Reports the messages that have not arrived at the end of the run.
     pub(crate) fn report_in_flight(&mut self) {
         let Some(mut observer) = self.observer.take() else { return };

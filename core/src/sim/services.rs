@@ -39,6 +39,10 @@ struct RequestOrigin {
 }
 
 impl ServiceQueue {
+    pub(super) fn is_idle(&self) -> bool {
+        self.requests.len() == 0 && self.responses.len() == 0
+    }
+
     /// Changes the seed from a given time on.
     pub(super) fn reseed(&mut self, reseed: Reseed) {
         self.keys.reseed(reseed, "services");

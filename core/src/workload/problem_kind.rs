@@ -57,6 +57,12 @@ crate::identifiers! {
         Unspecified = "fail",
         NothingWasAsked = "nothing was asked",
         NothingWasAnswered = "nothing was answered",
+        // Replicated logs and channels.
+        ConflictingCommit = "conflicting commit",
+        MissingCommit = "missing commit",
+        Undelivered = "undelivered",
+        OutOfOrder = "out of order",
+        Corrupted = "corrupted",
     }
 }
 

@@ -23,6 +23,9 @@ pub struct RecoveryPlan<Q, A> {
     /// Whether the verdict rests on these requests. They are then sent after a run without faults, too, and
     /// the run has no verdict if the judge gives up on them.
     pub(crate) needs_verdict: bool,
+    /// Whether the events that follow the write are judged, if the nodes emit any.
+    /// The write is repeated for as long as the judge waits for an event.
+    pub(crate) is_judged_by_events: bool,
 }
 
 /// Returns a problem if no final read of the history shows a write that was acknowledged before.
@@ -36,6 +39,7 @@ impl<Q, A> Default for RecoveryPlan<Q, A> {
             read_back: None,
             find_lost_write: None,
             needs_verdict: false,
+            is_judged_by_events: false,
         }
     }
 }

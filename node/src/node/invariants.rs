@@ -164,6 +164,8 @@ pub struct Violation {
     pub name: &'static str,
     /// When and why it does not hold.
     pub text: String,
+    /// The reason that the condition has given, which may be empty.
+    pub reason: String,
 }
 
 impl Violation {
@@ -171,7 +173,7 @@ impl Violation {
         let colon = if reason.is_empty() { "" } else { ": " };
         let (reason, time) = (printable(reason), format_time(time));
         let text = format!("the invariant \"{name}\" does not hold {when} at {time}{colon}{reason}");
-        Violation { name, text }
+        Violation { name, text, reason }
     }
 }
 
@@ -223,6 +225,7 @@ impl<N> Invariants<N> {
     }
 
     /// Adds a condition that must hold at the end of the run, after the cluster has settled.
+    /// If it does not hold then, the run waits longer, unless its `settle` is below the default.
     #[must_use]
     pub fn eventually<H: Holds>(
         self,

@@ -25,6 +25,7 @@ pub(super) struct PlanShape {
     pub(super) read_count: usize,
     pub(super) has_write: bool,
     pub(super) has_read_back: bool,
+    pub(super) is_judged_by_events: bool,
 }
 
 /// A request of a [`RecoveryPlan`].
@@ -110,6 +111,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
             read_count: self.plan.reads.len(),
             has_write: self.plan.write.is_some(),
             has_read_back: self.plan.read_back.is_some(),
+            is_judged_by_events: self.plan.is_judged_by_events,
         }
     }
 

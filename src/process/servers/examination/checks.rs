@@ -2,7 +2,7 @@
 //!
 //! It knows what a check demands only through `demands` and `output`.
 
-use rumormill_core::internal::{ProblemKind, WarningKind, WarningTopic};
+use rumormill_core::internal::{ProblemKind, Retries, WarningKind, WarningTopic};
 
 use super::output::{Findings, explain_empty_pass, find_difference, parse_findings};
 use super::{Examiner, Stopped};
@@ -26,7 +26,7 @@ use crate::process::servers::survivors::MAX_WAIT_BESIDE_FROZEN;
 use crate::process::servers::tasks::TaskEnd;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::checks::{CheckFailure, Outlook, TimedFailure};
-use crate::process::virtual_time::patience::{Retries, stretch_pause};
+use crate::process::virtual_time::patience::stretch_pause;
 use crate::workload::{Entry, Outcome, Phase, Problem};
 
 /// Virtual time between the first looks at whether a command has ended.

@@ -1,0 +1,181 @@
+//! Clients give messages to two nodes, and each reports what it receives from the other. This is the test of
+//! a transport.
+//!
+//! A node passes [`Message::to_bytes`] to its library, and what the library delivers to an [`Inbox`]. The
+//! judge demands nothing across connections. `docs/reference/workloads.md` has the rules.
+
+use super::load::{Load, config_with_load};
+use super::problem_kind::ProblemKind;
+use super::{
+    EntryOf, Figure, Judged, LoadExtension, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite,
+    RunContext, RunFigures, Synopsis, Verdict, Workload,
+};
+use crate::base::id::{Members, NodeId};
+use crate::base::rng::Key;
+use crate::base::text::format_count;
+use crate::base::time::{Span, Time};
+
+mod flow;
+
+use flow::list_flows;
+
+pub use rumormill_node::workload::channel::{Channel, Event, Inbox, Message, Request, Response};
+
+/// The limit of `max_size`, in bytes.
+const MAX_SIZE: u32 = 1 << 20;
+/// Time between two messages while the load goes on. It is shorter than common retransmission timeouts.
+const EXTENSION_INTERVAL: Span = Span::from_millis(25);
+/// Number of these messages between two looks at whether the old one has arrived.
+const EXTENSION_BATCH: u32 = 40;
+
+type Sending = EntryOf<Channel>;
+type Events = Vec<(Time, NodeId, Event)>;
+
+config_with_load! {
+    schema_name: "Channel",
+    rate_doc: "Messages per second, in both directions together.",
+    /// Whether each accepted message must arrive, unless its connection ends.
+    pub complete: bool,
+    /// Whether messages must arrive in the order in which they were accepted.
+    pub ordered: bool,
+    /// Whether a message must arrive at most once.
+    pub unique: bool,
+    /// Maximum length of a message in bytes. Most are much shorter.
+    pub max_size: u32,
+}
+
+impl Default for Config {
+    fn default() -> Config {
+        Config { load: Load::default(), complete: true, ordered: true, unique: true, max_size: 4_000 }
+    }
+}
+
+impl Workload for Channel {
+    const NAME: &'static str = "channel";
+    const ABOUT: &'static str = "clients give messages to two nodes; each must receive those of the other";
+    const METRICS: &'static [Figure] = &[
+        Figure::gain("acknowledged", "messages that a node accepted"),
+        Figure::gain("received", "messages that arrived before their connection ended"),
+    ];
+    const NODE_COUNT: Option<u32> = Some(2);
+    const LOAD_EXTENSION: Option<LoadExtension<Self>> = Some(extend_load);
+    type Config = Config;
+    type Witness = Events;
+    type Figures = ();
+
+    fn problem(config: &Config) -> Option<(&'static str, String)> {
+        if !(Message::MIN_SIZE..=MAX_SIZE).contains(&config.max_size) {
+            return Some(("max_size", format!("write a number from {} to {MAX_SIZE}", Message::MIN_SIZE)));
+        }
+        config.load.validation_error()
+    }
+
+    fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+        let mut id = 0;
+        config.load.draw(members, clients, key, |rng| {
+            id += 1;
+            // Short messages share a packet, and long ones need several.
+            let size = (1 + rng.below(u64::from(config.max_size))) >> (2 * rng.below(4));
+            let message = Message { id, size: Message::MIN_SIZE.max(size as u32) };
+            (Request::Send { message }, ReadOrWrite::Changes)
+        })
+    }
+
+    fn describe_request(Request::Send { message }: &Request) -> Option<String> {
+        Some(format!("send message {} of {} bytes", message.id, message.size))
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        let accepted = format_count(run.count("acknowledged"), "message");
+        Synopsis::new(format!("The channel accepted {accepted}, and delivered {}", run.count("received")))
+    }
+
+    fn witness(_: &Members) -> Events {
+        Vec::new()
+    }
+
+    fn judge(history: &[Sending], events: &Events, context: &RunContext<'_>) -> Judged<()> {
+        Self::judge_by(&Config::default(), history, events, context)
+    }
+
+    fn judge_by(
+        config: &Config,
+        history: &[Sending],
+        events: &Events,
+        context: &RunContext<'_>,
+    ) -> Judged<()> {
+        let flows = list_flows(config, history, events, context);
+        let received: usize = flows.iter().map(|flow| flow.received_count()).sum();
+        let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_))).count();
+
+        let mut problems = Vec::from_iter(flows.iter().filter_map(|flow| flow.violation.clone()));
+        if problems.is_empty() {
+            problems.extend(flows.iter().filter_map(|flow| flow.describe_undelivered()));
+        }
+        let mut judged = Judged::new(problems);
+        if context.grace.is_some() {
+            let reason = "programs emit no events, so nothing shows what they have received";
+            judged.problems = vec![Problem::new(ProblemKind::Undecided, reason)];
+        }
+        if context.grace.is_some() || (received == 0 && judged.problems.is_empty()) {
+            judged.strict = Verdict::Unknown;
+            judged.maelstrom = Verdict::Unknown;
+        }
+
+        judged
+            .with("acknowledged", Metric::Count(acknowledged as u64))
+            .with("received", Metric::Count(received as u64))
+            .with_omission(describe_omission(history, events, context))
+    }
+}
+
+/// Returns what a pass leaves out although no fault explains it, in words that continue "not checked:".
+fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<'_>) -> Option<String> {
+    if !context.faults().is_empty() {
+        return None;
+    }
+    if let Some((_, node, _)) = events.iter().find(|(.., event)| *event == Event::Disconnected) {
+        return Some(format!("the messages of a connection that {node} gave up without a fault"));
+    }
+    let has_only_refused = |node: &NodeId| {
+        let mut requests = history.iter().filter(|entry| entry.node == *node).peekable();
+        requests.peek().is_some() && requests.all(|entry| !matches!(entry.outcome, Outcome::Ok(_)))
+    };
+    let node = context.members.iter().find(has_only_refused)?;
+    Some(format!("messages from {node}, which accepted none"))
+}
+
+/// Keeps sending while an old message is stuck, since a quiet end would let a timer fire that traffic resets.
+fn extend_load(
+    config: &Config,
+    history: &[Sending],
+    events: &Events,
+    context: &RunContext<'_>,
+) -> Vec<Operation<Request>> {
+    let flows = list_flows(config, history, events, context);
+    let mut id = history.iter().map(|entry| message_of(entry).id).max().unwrap_or(0);
+    let stuck = Vec::from_iter(flows.iter().filter_map(|flow| flow.find_stuck()));
+
+    let mut operations = Vec::new();
+    let mut at = context.ended;
+    for _ in 0..EXTENSION_BATCH {
+        at = at + EXTENSION_INTERVAL;
+        for old in &stuck {
+            id = id.wrapping_add(1);
+            operations.push(Operation {
+                at,
+                client: old.client,
+                node: old.node,
+                request: Request::Send { message: Message { id, size: Message::MIN_SIZE } },
+                effect: ReadOrWrite::Changes,
+                phase: Phase::Final,
+            });
+        }
+    }
+    operations
+}
+
+fn message_of(entry: &Sending) -> Message {
+    let Request::Send { message } = entry.request;
+    message
+}

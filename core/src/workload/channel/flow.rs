@@ -1,0 +1,210 @@
+//! Splits a run into flows, and checks each. A flow is one direction of one connection.
+//! What is sent or received while there is no connection belongs to no flow, and is not checked.
+
+use std::collections::BTreeMap;
+
+use super::{Config, Event, Events, Message, Sending, message_of};
+use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
+use crate::base::time::Time;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Citation, Outcome, Problem, RunContext};
+
+/// The time between the start and the end of a connection, without these instants.
+#[derive(Clone, Copy)]
+struct Connection {
+    /// `None` for the first connection.
+    start: Option<Time>,
+    end: Option<Time>,
+}
+
+impl Connection {
+    fn contains(self, time: Time) -> bool {
+        self.start.is_none_or(|start| start < time) && self.end.is_none_or(|end| time < end)
+    }
+}
+
+fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec<Connection> {
+    let is_change = |event: &Event| matches!(event, Event::Connected | Event::Disconnected);
+    let mut changes = Vec::from_iter(
+        events.iter().map(|(at, _, event)| (*at, *event)).filter(|(_, event)| is_change(event)),
+    );
+    changes.extend(context.crashes.iter().chain(context.wipes).map(|(_, at)| (*at, Event::Disconnected)));
+    changes.cold_sort_by_key(|(at, _)| *at);
+
+    let mut connections = Vec::new();
+    let mut open = Some(Connection { start: None, end: None });
+    for (at, change) in changes {
+        if change == Event::Connected {
+            open.get_or_insert(Connection { start: Some(at), end: None });
+        } else {
+            connections.extend(open.take().map(|connection| Connection { end: Some(at), ..connection }));
+        }
+    }
+    connections.extend(open);
+    connections
+}
+
+/// Returns all flows, with the earlier connections first.
+pub(super) fn list_flows<'a>(
+    config: &'a Config,
+    history: &'a [Sending],
+    events: &Events,
+    context: &'a RunContext<'a>,
+) -> Vec<Flow<'a>> {
+    let mut flows = Vec::new();
+    for connection in list_connections(events, context) {
+        for receiver in context.members.iter() {
+            let sent = history.iter().filter(|entry| entry.node != receiver);
+            let mut flow = Flow::new(config, context, connection, receiver, sent);
+            let mut own = events.iter().filter(|(at, node, _)| *node == receiver && connection.contains(*at));
+            flow.violation = own.find_map(|(at, _, event)| flow.see(*at, *event).err());
+            flows.push(flow);
+        }
+    }
+    flows
+}
+
+pub(super) struct Flow<'a> {
+    config: &'a Config,
+    context: &'a RunContext<'a>,
+    connection: Connection,
+    receiver: NodeId,
+    /// The requests to the sender in the whole run, by the ids of their messages.
+    sent: BTreeMap<u32, &'a Sending>,
+    /// The messages of this connection that were accepted, in the order of their acknowledgements.
+    accepted: Vec<&'a Sending>,
+    /// The number of the first accepted messages that have all arrived.
+    complete_count: usize,
+    /// When each message of this connection has first arrived.
+    arrivals: BTreeMap<u32, Time>,
+    /// Of the messages that have arrived, the one that was sent last.
+    newest: Option<&'a Sending>,
+    /// The first event that breaks a rule. Later ones are not checked.
+    pub(super) violation: Option<Problem>,
+}
+
+impl<'a> Flow<'a> {
+    fn new(
+        config: &'a Config,
+        context: &'a RunContext<'a>,
+        connection: Connection,
+        receiver: NodeId,
+        requests: impl Iterator<Item = &'a Sending>,
+    ) -> Flow<'a> {
+        let sent = BTreeMap::from_iter(requests.map(|entry| (message_of(entry).id, entry)));
+        let mut accepted = Vec::from_iter(sent.values().copied());
+        accepted.retain(|entry| is_accepted(entry) && connection.contains(entry.invoked.at));
+        accepted.cold_sort_by_key(|entry| entry.completed);
+        Flow {
+            config,
+            context,
+            connection,
+            receiver,
+            sent,
+            accepted,
+            complete_count: 0,
+            arrivals: BTreeMap::new(),
+            newest: None,
+            violation: None,
+        }
+    }
+
+    pub(super) fn received_count(&self) -> usize {
+        self.arrivals.len()
+    }
+
+    fn see(&mut self, at: Time, event: Event) -> Result<(), Problem> {
+        if event == Event::Corrupted {
+            return Err(self.cite(ProblemKind::Corrupted, at, "bytes that were not sent like this", &[]));
+        }
+        let Event::Received { message } = event else { return Ok(()) };
+        let Message { id, .. } = message;
+        let is_origin = |entry: &&Sending| message_of(entry) == message && entry.invoked.at <= at;
+        let Some(entry) = self.sent.get(&id).copied().filter(is_origin) else {
+            let text = format!("message {id}, which no client had given to its peer");
+            return Err(self.cite(ProblemKind::Invented, at, &text, &[]));
+        };
+        if matches!(entry.outcome, Outcome::Fail(_)) {
+            let text = format!("message {id}, which {} rejected", entry.node);
+            return Err(self.cite(ProblemKind::RejectedButAdded, at, &text, &[entry]));
+        }
+        if !self.connection.contains(entry.invoked.at) {
+            return Ok(());
+        }
+
+        if self.arrivals.contains_key(&id) {
+            let twice = || self.cite(ProblemKind::ShownTwice, at, &format!("message {id} twice"), &[entry]);
+            return if self.config.unique { Err(twice()) } else { Ok(()) };
+        }
+        if self.config.ordered {
+            self.check_order(at, entry)?;
+        }
+        self.arrivals.insert(id, at);
+        if self.newest.is_none_or(|newest| newest.invoked < entry.invoked) {
+            self.newest = Some(entry);
+        }
+        while self.oldest_missing().is_some_and(|entry| self.arrivals.contains_key(&message_of(entry).id)) {
+            self.complete_count += 1;
+        }
+        Ok(())
+    }
+
+    fn oldest_missing(&self) -> Option<&'a Sending> {
+        self.accepted.get(self.complete_count).copied()
+    }
+
+    fn check_order(&self, at: Time, entry: &'a Sending) -> Result<(), Problem> {
+        let skipped = self.oldest_missing().filter(|_| self.config.complete);
+        let pairs = [skipped.zip(Some(entry)), Some(entry).zip(self.newest)];
+        let is_ordered = |(old, new): &(&Sending, &Sending)| is_accepted(old) && old.completed < new.invoked;
+        let Some((old, new)) = pairs.into_iter().flatten().find(is_ordered) else { return Ok(()) };
+        let text = format!(
+            "message {} before message {}, which {} had accepted first",
+            message_of(new).id,
+            message_of(old).id,
+            old.node
+        );
+        Err(self.cite(ProblemKind::OutOfOrder, at, &text, &[old, new]))
+    }
+
+    /// Returns the problem that the receiver has received `what`.
+    fn cite(&self, kind: ProblemKind, at: Time, what: &str, entries: &[&Sending]) -> Problem {
+        let problem = Problem::new(kind, format!("{} received {what}", self.receiver));
+        let invocations = entries.iter().map(|entry| entry.invoked);
+        self.context.cite(problem, || Citation::at(at, self.receiver).with_all(invocations))
+    }
+
+    /// Returns the oldest message that must still arrive.
+    fn find_undelivered(&self) -> Option<&'a Sending> {
+        let is_owed = self.config.complete && self.connection.end.is_none() && self.violation.is_none();
+        let has_healed = || self.context.faults().iter().all(|fault| fault.to < Time::MAX);
+        self.oldest_missing().filter(|_| is_owed && has_healed())
+    }
+
+    pub(super) fn describe_undelivered(&self) -> Option<Problem> {
+        let entry = self.find_undelivered()?;
+        let id = message_of(entry).id;
+        let text =
+            format!("{} did not receive message {id}, which {} had accepted", self.receiver, entry.node);
+        let citation = || Citation::at(self.context.ended, self.receiver).with(entry.invoked);
+        Some(self.context.cite(Problem::new(ProblemKind::Undelivered, text), citation))
+    }
+
+    /// Returns the message that was the oldest missing one when the load ended, if it is still missing, and
+    /// if a later one was accepted after the faults. Without that, traffic could hide a missing timer.
+    pub(super) fn find_stuck(&self) -> Option<&'a Sending> {
+        let oldest = self.find_undelivered()?;
+        let storm_end = self.context.storm_end;
+        let earlier = &self.accepted[..self.complete_count];
+        let has_advanced = earlier.iter().any(|entry| self.arrivals[&message_of(entry).id] > storm_end);
+
+        let healed_at = self.context.faults().iter().map(|fault| fault.to).max().unwrap_or(Time::ZERO);
+        let is_later = |entry: &&Sending| oldest.invoked < entry.invoked && healed_at < entry.invoked.at;
+        (!has_advanced && self.accepted.iter().any(is_later)).then_some(oldest)
+    }
+}
+
+fn is_accepted(entry: &Sending) -> bool {
+    matches!(entry.outcome, Outcome::Ok(_))
+}

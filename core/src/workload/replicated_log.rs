@@ -1,0 +1,223 @@
+//! Clients propose values, and nodes report what they commit. This is the test of a consensus library.
+//!
+//! A node passes each proposal to its library, and each committed entry to [`Proposals::commit`]. The judge
+//! knows nothing of leaders or terms, so nodes may refuse, forward, drop or repeat proposals.
+//! `docs/reference/workloads.md` has the rules.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::lin_kv::LinKv;
+use super::load::Load;
+use super::problem_kind::ProblemKind;
+use super::recovery::RecoveryPlan;
+use super::{
+    Citation, EntryOf, FaultClass, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite,
+    RunContext, RunFigures, Synopsis, Verdict, Workload,
+};
+use crate::base::id::{Members, NodeId};
+use crate::base::rng::Key;
+use crate::base::rounded::format_time;
+use crate::base::sort::ColdSort as _;
+use crate::base::text::format_count;
+use crate::base::time::Time;
+
+pub use rumormill_node::workload::replicated_log::{Event, Proposals, ReplicatedLog, Request, Response};
+
+type Proposal = EntryOf<ReplicatedLog>;
+
+impl Workload for ReplicatedLog {
+    const NAME: &'static str = "replicated-log";
+    const ABOUT: &'static str = "clients propose values; all nodes must commit the same entry at each index";
+    const METRICS: &'static [Figure] = &[
+        Figure::gain("acknowledged", "proposals that were acknowledged"),
+        Figure::gain("committed", "entries of the log, with those of the protocol itself"),
+    ];
+    const SURVIVES: &'static [FaultClass] = LinKv::SURVIVES;
+    type Config = Load;
+    type Witness = Vec<(Time, NodeId, Event)>;
+    type Figures = ();
+
+    fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+        let mut value = 0;
+        load.draw(members, clients, key, |_| {
+            value += 1;
+            (Request::Propose { value }, ReadOrWrite::Changes)
+        })
+    }
+
+    fn recovery_plan(_: &Load, history: &[Proposal]) -> Option<RecoveryPlan<Request, Response>> {
+        let highest = history.iter().map(value_of).max()?;
+        let write = move |attempt| Request::Propose { value: highest.wrapping_add(1 + attempt as u64) };
+        Some(RecoveryPlan {
+            write: Some(Box::new(write)),
+            needs_verdict: true,
+            is_judged_by_events: true,
+            ..RecoveryPlan::default()
+        })
+    }
+
+    fn describe_request(Request::Propose { value }: &Request) -> Option<String> {
+        Some(format!("propose {value}"))
+    }
+
+    fn describe_response(Response::ProposeOk { index }: &Response) -> Option<String> {
+        Some(format!("index {index}"))
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        let proposals = format_count(run.count("acknowledged"), "proposal");
+        Synopsis::new(format!("The nodes acknowledged {proposals}, and agree at each index"))
+    }
+
+    fn witness(_: &Members) -> Self::Witness {
+        Vec::new()
+    }
+
+    fn judge(history: &[Proposal], events: &Self::Witness, context: &RunContext<'_>) -> Judged<()> {
+        let mut log = Log::new(history, context);
+        let commits = list_commits(history, events);
+        // Later violations are usually consequences of the first one.
+        let mut problems = Vec::from_iter(commits.into_iter().find_map(|commit| log.add(commit).err()));
+        let has_events = context.grace.is_none();
+        if problems.is_empty() && has_events {
+            problems = log.list_missing_commits(history, events);
+        }
+
+        let acknowledged = history.iter().filter_map(to_commit).count();
+        let mut judged = Judged::new(problems);
+        if acknowledged == 0 && judged.problems.is_empty() {
+            judged.strict = Verdict::Unknown;
+            judged.maelstrom = Verdict::Unknown;
+        }
+        judged
+            .with("acknowledged", Metric::Count(acknowledged as u64))
+            .with("committed", Metric::Count(log.entries.len() as u64))
+            .with_omission((!has_events).then(|| "the logs, because programs emit no events".to_owned()))
+    }
+}
+
+/// A node's claim that an entry is committed, in an event or in a response.
+#[derive(Clone, Copy)]
+struct Commit {
+    at: Time,
+    node: NodeId,
+    index: u64,
+    value: Option<u64>,
+}
+
+impl Commit {
+    fn describe_entry(self) -> String {
+        self.value.map_or_else(|| "an entry without a value".to_owned(), |value| format!("value {value}"))
+    }
+}
+
+fn value_of(proposal: &Proposal) -> u64 {
+    let Request::Propose { value } = proposal.request;
+    value
+}
+
+fn to_commit(proposal: &Proposal) -> Option<Commit> {
+    let Outcome::Ok(Response::ProposeOk { index }) = proposal.outcome else { return None };
+    Some(Commit { at: proposal.completed.at, node: proposal.node, index, value: Some(value_of(proposal)) })
+}
+
+/// Returns the commits in events and in responses, in the order of their times.
+fn list_commits(history: &[Proposal], events: &[(Time, NodeId, Event)]) -> Vec<Commit> {
+    let mut commits = Vec::new();
+    for &(at, node, event) in events {
+        if let Event::Committed { index, value } = event {
+            commits.push(Commit { at, node, index, value });
+        }
+    }
+    commits.extend(history.iter().filter_map(to_commit));
+    commits.cold_sort_by_key(|commit| commit.at);
+    commits
+}
+
+/// The one log that all nodes must have.
+struct Log<'a> {
+    context: &'a RunContext<'a>,
+    /// The first commit at each index.
+    entries: BTreeMap<u64, Commit>,
+    /// For each value, its first proposal that may have had an effect, or else its last one.
+    proposals: BTreeMap<u64, &'a Proposal>,
+}
+
+impl<'a> Log<'a> {
+    fn new(history: &'a [Proposal], context: &'a RunContext<'a>) -> Log<'a> {
+        let mut proposals = BTreeMap::new();
+        for proposal in history {
+            let known = proposals.entry(value_of(proposal)).or_insert(proposal);
+            if matches!(known.outcome, Outcome::Fail(_)) {
+                *known = proposal;
+            }
+        }
+        Log { context, entries: BTreeMap::new(), proposals }
+    }
+
+    fn add(&mut self, commit: Commit) -> Result<(), Problem> {
+        let first = *self.entries.entry(commit.index).or_insert(commit);
+        let proposal = self.find_proposal(commit).filter(|proposal| proposal.invoked.at <= commit.at);
+        let (kind, reason) = if first.value != commit.value {
+            let entry = first.describe_entry();
+            let reason = format!("{} had committed {entry} there at {}", first.node, format_time(first.at));
+            (ProblemKind::ConflictingCommit, reason)
+        } else if commit.value.is_some() && proposal.is_none() {
+            (ProblemKind::Invented, "no client had proposed it".to_owned())
+        } else if let Some(rejected) = proposal.filter(|entry| matches!(entry.outcome, Outcome::Fail(_))) {
+            (ProblemKind::RejectedButAdded, format!("{} rejected its proposal", rejected.node))
+        } else {
+            return Ok(());
+        };
+
+        let Commit { at, node, index, .. } = commit;
+        let text = format!("{node} committed {} at index {index}, but {reason}", commit.describe_entry());
+        let proposals = self.find_proposal(first).into_iter().chain(proposal).map(|entry| entry.invoked);
+        let citation = || Citation::at(at, node).with_nodes([first.node]).with_all(proposals);
+        Err(self.context.cite(Problem::new(kind, text), citation))
+    }
+
+    fn find_proposal(&self, commit: Commit) -> Option<&'a Proposal> {
+        self.proposals.get(&commit.value?).copied()
+    }
+
+    /// Returns a problem for each node that lacks a value, up to the first one that was committed after the
+    /// run. Nothing is demanded before that, because a follower may notice a gap only at the next entry.
+    fn list_missing_commits(&self, history: &[Proposal], events: &[(Time, NodeId, Event)]) -> Vec<Problem> {
+        let Some(last) = history.iter().filter(|entry| entry.phase == Phase::Final).find_map(to_commit)
+        else {
+            return Vec::new();
+        };
+        let mut reported = BTreeSet::new();
+        let mut snapshots = BTreeMap::new();
+        for &(_, node, event) in events {
+            if let Event::Committed { index, .. } = event {
+                reported.insert((node, index));
+            } else if let Event::Restored { index } = event {
+                let highest = snapshots.entry(node).or_insert(index);
+                *highest = index.max(*highest);
+            }
+        }
+
+        let mut problems = Vec::new();
+        for node in self.context.survivors().iter() {
+            let is_missing = |commit: &Commit| {
+                commit.value.is_some()
+                    && !reported.contains(&(node, commit.index))
+                    && snapshots.get(&node).is_none_or(|snapshot| *snapshot < commit.index)
+            };
+            let mut commits = self.entries.range(..=last.index).map(|(_, commit)| *commit);
+            let Some(missing) = commits.find(is_missing) else { continue };
+            let text = format!(
+                "after the faults, {node} has not committed index {}, which has had {} since {}",
+                missing.index,
+                missing.describe_entry(),
+                format_time(missing.at)
+            );
+            let proposal = self.find_proposal(missing).map(|entry| entry.invoked);
+            let citation = || Citation::at(self.context.ended, node).with_all(proposal);
+            problems.push(self.context.cite(Problem::new(ProblemKind::MissingCommit, text), citation));
+        }
+        problems
+    }
+}

@@ -1,0 +1,89 @@
+//! How long a run of Rust nodes waits for what must hold eventually.
+
+use rumormill::NodeId;
+use rumormill::cluster::secs;
+use rumormill::node::{Call, Context, Invariants, Node};
+use rumormill::run::{Summary, of, read};
+use rumormill::workload::Verdict;
+use rumormill::workload::convergence::{Convergence, Request, Response, Update};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+enum Step {
+    Raise,
+}
+impl Update for Step {}
+
+/// n0 starts with the value of the setting `gap`. Each other node gets closer to it by one in each `period`.
+struct Climber<const HAS_INVARIANT: bool>(u64);
+
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+struct Config {
+    gap: u64,
+    period_secs: u64,
+}
+
+impl<const HAS_INVARIANT: bool> Node for Climber<HAS_INVARIANT> {
+    type Workload = Convergence<Step, u64>;
+    type Config = Config;
+    type Message = Step;
+    type Timer = ();
+    type Durable = ();
+
+    fn start(config: &Config, (): (), ctx: &mut Context<'_, Self>) -> Self {
+        ctx.set_timer((), secs(config.period_secs));
+        Climber(if ctx.me() == NodeId(0) { config.gap } else { 0 })
+    }
+
+    fn on_request(&mut self, request: Request<Step>, call: Call, ctx: &mut Context<'_, Self>) {
+        let is_read = matches!(request, Request::Read);
+        ctx.reply(call, if is_read { Response::ReadOk { state: self.0 } } else { Response::UpdateOk });
+    }
+
+    fn on_message(&mut self, _: NodeId, _: Step, _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+        self.0 = ctx.config().gap.min(self.0 + 1);
+        ctx.set_timer((), secs(ctx.config().period_secs));
+    }
+
+    fn invariants() -> Invariants<Self> {
+        Invariants::<Self>::new()
+            .eventually("no node has 0", |view| !HAS_INVARIANT || view.nodes().all(|(_, node)| node.0 > 0))
+    }
+}
+
+fn run<const HAS_INVARIANT: bool>(gap: u64, period_secs: u64, settle: &str) -> Summary {
+    let scenario = json!({
+        "name": "climb", "nodes": 2, "protocol": { "climber": { "gap": gap, "period_secs": period_secs } },
+        "workload": { "convergence": { "time_limit": "2s" } }, "settle": settle,
+        "operations": [
+            { "at": "1s", "client": 0, "node": "n0", "request": { "type": "update", "update": "Raise" } },
+            { "at": "1s", "client": 1, "node": "n1", "request": { "type": "update", "update": "Raise" } },
+        ],
+    });
+    let protocol = of::<Climber<HAS_INVARIANT>>();
+    protocol.run(&read(protocol, "climb", &scenario.to_string()).unwrap(), None, None)
+}
+
+#[test]
+fn slow_nodes_pass_with_a_warning() {
+    for summary in [run::<false>(1, 17, "10s"), run::<true>(1, 17, "10s"), run::<false>(20, 17, "10s")] {
+        assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
+        assert!(summary.warnings[0].starts_with("the nodes were right only"), "{:?}", summary.warnings);
+    }
+}
+
+#[test]
+fn a_failure_names_the_limit_that_decided_it() {
+    for (summary, limit) in [
+        (run::<false>(1, 17, "5s"), "Nodes had `settle` (5 s)"),
+        (run::<false>(1, 200, "10s"), "Nodes had `settle` (10 s) and another 120 s"),
+        (run::<true>(1, 200, "10s"), "Nodes had `settle` (10 s) and another 120 s"),
+        (run::<false>(100, 17, "10s"), "and another 600 s, and were still changing"),
+    ] {
+        assert!(summary.problems[0].text.ends_with(limit), "{:?}", summary.problems);
+        assert!(summary.evidence().is_some());
+    }
+}
