@@ -432,3 +432,8 @@ struct Disks;
 #[cfg(doctest)]
 #[doc = include_str!("../docs/guides/crdts.md")]
 struct Crdts;
+
+/// Compiles and runs the code example of `docs/reference/workloads.md`.
+#[cfg(doctest)]
+#[doc = include_str!("../docs/reference/workloads.md")]
+struct Workloads;

@@ -28,18 +28,18 @@ enum Flaw {
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Config {
+struct Config {
     flaw: Flaw,
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub enum Wire {
+enum Wire {
     Data { offset: usize, bytes: Vec<u8> },
     Ack { offset: usize },
 }
 
 /// One end of a stream with go-back-N. After a restart it has no connection.
-pub struct Stream {
+struct Stream {
     sent: Vec<u8>,
     acknowledged: usize,
     received: usize,

@@ -215,16 +215,15 @@ impl RunPlan {
         let ListedFaults { faults, cut_by, untouched } = list_faults(sim, fault_count);
         let log = sim.fault_history();
         let run_context = context(sim, members, &log);
-        let (collector, counters) = (sim.collector(), sim.counters());
         let history = &*select(sim.history(), positions);
         let unused = list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>());
         let mut summary = summarize_excusing::<N::Workload>(
             unused,
             load,
             history,
-            collector,
+            sim.collector(),
             &run_context,
-            counters,
+            sim.counters(),
             detail.figures(),
         );
         summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
@@ -574,7 +573,8 @@ fn run_in_stages<'a, N: Node, W: EventCollector<EventOf<N>>>(
         Some(observer) => sim.with_observer(observer),
         None => sim,
     };
-    let (mut broken, mut aborted) = (None, None);
+    let mut broken = None;
+    let mut aborted = None;
     // After a panic the simulator is in an inconsistent state, and is only read.
     let outcome = catch_node_panic(|| {
         loop {

@@ -7,8 +7,8 @@
 use super::load::{Load, config_with_load};
 use super::problem_kind::ProblemKind;
 use super::{
-    EntryOf, Figure, Judged, LoadExtension, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite,
-    RunContext, RunFigures, Synopsis, Verdict, Workload,
+    EntryOf, FaultClass, Figure, Judged, LoadExtension, Metric, Operation, Outcome, Phase, Problem,
+    ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
@@ -17,7 +17,7 @@ use crate::base::time::{Span, Time};
 
 mod flow;
 
-use flow::list_flows;
+use flow::{list_connections, list_flows};
 
 pub use rumormill_node::workload::channel::{Channel, Event, Inbox, Message, Request, Response};
 
@@ -56,6 +56,16 @@ impl Workload for Channel {
     const METRICS: &'static [Figure] = &[
         Figure::gain("acknowledged", "messages that a node accepted"),
         Figure::gain("received", "messages that arrived before their connection ended"),
+    ];
+    /// A restart needs a new connection, which not every transport can make. Without one, nothing is checked
+    /// after the first crash.
+    const SURVIVES: &'static [FaultClass] = &[
+        FaultClass::Partition,
+        FaultClass::Pause,
+        FaultClass::Flaky,
+        FaultClass::Slow,
+        FaultClass::Skew,
+        FaultClass::Suspend,
     ];
     const NODE_COUNT: Option<u32> = Some(2);
     const LOAD_EXTENSION: Option<LoadExtension<Self>> = Some(extend_load);
@@ -129,14 +139,16 @@ impl Workload for Channel {
     }
 }
 
-/// Returns what a pass leaves out although no fault explains it, in words that continue "not checked:".
+/// Returns what a pass leaves out, in words that continue "not checked:".
 fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<'_>) -> Option<String> {
-    if !context.faults().is_empty() {
-        return None;
-    }
-    if let Some((_, node, _)) = events.iter().find(|(.., event)| *event == Event::Disconnected) {
+    let disconnection = events.iter().find(|(.., event)| *event == Event::Disconnected);
+    if let Some((_, node, _)) = disconnection.filter(|_| context.faults().is_empty()) {
         return Some(format!("the messages of a connection that {node} gave up without a fault"));
     }
+    if list_connections(events, context).iter().all(|connection| connection.end.is_some()) {
+        return Some("what followed the end of the connection, since no node reported a new one".to_owned());
+    }
+
     let has_only_refused = |node: &NodeId| {
         let mut requests = history.iter().filter(|entry| entry.node == *node).peekable();
         requests.peek().is_some() && requests.all(|entry| !matches!(entry.outcome, Outcome::Ok(_)))

@@ -53,7 +53,7 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
           10.002 s  ●      │  c1: read → []  ✗
                     │      ●  c2: read → [6]
 
-        FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6].
+        FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6]. Nodes had `settle` (10 s) and another 120 s.
     "#]]
     .assert_eq(explanation);
     assert!(message.contains("rumormill::run::assert_fixed::<OrSet<1>>(r#"), "{message}");

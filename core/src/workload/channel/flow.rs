@@ -12,10 +12,10 @@ use crate::workload::{Citation, Outcome, Problem, RunContext};
 
 /// The time between the start and the end of a connection, without these instants.
 #[derive(Clone, Copy)]
-struct Connection {
+pub(super) struct Connection {
     /// `None` for the first connection.
     start: Option<Time>,
-    end: Option<Time>,
+    pub(super) end: Option<Time>,
 }
 
 impl Connection {
@@ -24,7 +24,7 @@ impl Connection {
     }
 }
 
-fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec<Connection> {
+pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec<Connection> {
     let is_change = |event: &Event| matches!(event, Event::Connected | Event::Disconnected);
     let mut changes = Vec::from_iter(
         events.iter().map(|(at, _, event)| (*at, *event)).filter(|(_, event)| is_change(event)),
