@@ -120,7 +120,7 @@ pub trait Workload: Interface {
     const ANNOUNCED: &'static [&'static str] = &[];
     /// The number of nodes, if the workload needs exactly that many. Tests and hunts then use it by default.
     const NODE_COUNT: Option<u32> = None;
-    /// Lets the load go on after its time limit, in a workload without a final request, and for nodes in Rust.
+    /// Lets the load go on after its time limit. Only for nodes in Rust, and without a final request.
     const LOAD_EXTENSION: Option<LoadExtension<Self>> = None;
     /// Settings in the scenario file: a [`Load`], or a type that contains one with `#[serde(flatten)]`.
     type Config: AsRef<Load> + Clone + fmt::Debug + Default + Serialize + DeserializeOwned + JsonSchema;

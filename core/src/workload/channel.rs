@@ -32,6 +32,7 @@ type Sending = EntryOf<Channel>;
 type Events = Vec<(Time, NodeId, Event)>;
 
 config_with_load! {
+    #[non_exhaustive]
     schema_name: "Channel",
     rate_doc: "Messages per second, in both directions together.",
     /// Whether each accepted message must arrive, unless its connection ends.
@@ -86,7 +87,7 @@ impl Workload for Channel {
             id += 1;
             // Short messages share a packet, and long ones need several.
             let size = (1 + rng.below(u64::from(config.max_size))) >> (2 * rng.below(4));
-            let message = Message { id, size: Message::MIN_SIZE.max(size as u32) };
+            let message = Message::new(id, Message::MIN_SIZE.max(size as u32));
             (Request::Send { message }, ReadOrWrite::Changes)
         })
     }
@@ -178,7 +179,7 @@ fn extend_load(
                 at,
                 client: old.client,
                 node: old.node,
-                request: Request::Send { message: Message { id, size: Message::MIN_SIZE } },
+                request: Request::Send { message: Message::new(id, Message::MIN_SIZE) },
                 effect: ReadOrWrite::Changes,
                 phase: Phase::Final,
             });

@@ -138,6 +138,7 @@ impl Load {
 /// `load` could not have defaults for each workload.
 macro_rules! config_with_load {
     (
+        $(#[$config_attribute:meta])*
         schema_name: $name:literal,
         rate_doc: $rate_doc:literal,
         $($(#[$attribute:meta])* pub $field:ident: $type:ty,)*
@@ -145,6 +146,7 @@ macro_rules! config_with_load {
         /// Settings of the workload.
         #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
         #[serde(from = "Flat", into = "Flat")]
+        $(#[$config_attribute])*
         pub struct Config {
             /// How many requests clients send, and for how long.
             pub load: Load,

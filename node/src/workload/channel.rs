@@ -13,6 +13,7 @@ pub struct Channel;
 
 /// A message of a client. Its bytes follow from its fields, so scenarios and reports need not contain them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Message {
     /// The number of the message.
     pub id: u32,
@@ -23,6 +24,11 @@ pub struct Message {
 impl Message {
     /// The length of the header, in bytes. It has the id, the size and a checksum of both.
     pub const MIN_SIZE: u32 = 12;
+
+    /// Creates the message with this number and this length in bytes.
+    pub const fn new(id: u32, size: u32) -> Message {
+        Message { id, size }
+    }
 
     /// Returns the bytes to send. An [`Inbox`] turns them into the message again.
     pub fn to_bytes(self) -> Vec<u8> {
@@ -87,6 +93,7 @@ impl Interface for Channel {
 
 /// The received bytes that do not make a whole message yet. Use a new inbox for each connection.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct Inbox(Vec<u8>);
 
 impl Inbox {

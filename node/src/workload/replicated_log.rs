@@ -61,6 +61,7 @@ impl Interface for ReplicatedLog {
 
 /// The proposals that a node has accepted from clients, and not answered yet.
 #[derive(Debug, Default)]
+#[non_exhaustive]
 pub struct Proposals(BTreeMap<u64, Call>);
 
 impl Proposals {

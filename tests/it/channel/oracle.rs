@@ -22,7 +22,7 @@ fn draw_sending(id: u32, rng: &mut Stream) -> Sending {
         1..4 => Outcome::Info(Reason::TimedOut),
         _ => Outcome::Ok(Response::SendOk),
     };
-    let request = Request::Send { message: Message { id, size: 20 } };
+    let request = Request::Send { message: Message::new(id, 20) };
     Sending {
         client: ClientId(0),
         node: NodeId(0),
@@ -38,7 +38,7 @@ fn draw_events(rng: &mut Stream) -> Events {
     let mut events = Vec::new();
     for id in 1..=MESSAGE_COUNT {
         for _ in 0..rng.pick_one(&[0, 1, 1, 1, 1, 1, 1, 2]) {
-            let message = Message { id, size: if rng.below(60) == 0 { 21 } else { 20 } };
+            let message = Message::new(id, if rng.below(60) == 0 { 21 } else { 20 });
             let at = 100 * u64::from(id) + rng.pick_one(&[10, 10, 10, 10, 120, 230]);
             let at = if rng.below(60) == 0 { 10 } else { at };
             events.push((Time::from_nanos(at), NodeId(1), Event::Received { message }));
@@ -105,8 +105,8 @@ fn the_judge_follows_the_rules() {
     let mut counts = [0; 3];
     for seed in 0..4_000 {
         let rng = &mut Key::new(seed, "channel").stream();
-        let [complete, ordered, unique] = [1, 2, 4].map(|bit| seed & bit == 0);
-        let config = Config { complete, ordered, unique, ..Config::default() };
+        let mut config = Config::default();
+        [config.complete, config.ordered, config.unique] = [1, 2, 4].map(|bit| seed & bit == 0);
         let history = Vec::from_iter((1..=MESSAGE_COUNT).map(|id| draw_sending(id, rng)));
         let events = draw_events(rng);
         let verdict = Channel::judge_by(&config, &history, &events, &RunContext::new(&members)).strict;

@@ -119,7 +119,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
         Recovery::default()
     }
 
-    /// Judges the events that follow a successful check of recovery, and keeps writing while some are missing.
+    /// Judges the events that follow the check of recovery, and keeps writing while some are missing.
     pub(in crate::run) fn await_events(&mut self, mut recovery: Recovery, past: &PastFaults) -> Recovery {
         let first = self.plan.summary::<N>(self.scenario, self.load, self.sim, None, None, self.detail);
         match self.retry(first, &mut Invariants::new(), None, &past.survivors()) {
@@ -139,7 +139,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
         }
     }
 
-    /// Judges again and again, after longer and longer pauses. Each pause begins with a write to the `writers`.
+    /// Judges again after longer and longer pauses. Each pause begins with a write to the `writers`.
     fn retry(
         &mut self,
         mut summary: Summary,

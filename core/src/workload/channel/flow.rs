@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Config, Event, Events, Message, Sending, message_of};
+use super::{Config, Event, Events, Sending, message_of};
 use crate::base::id::NodeId;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
@@ -119,7 +119,7 @@ impl<'a> Flow<'a> {
             return Err(self.cite(ProblemKind::Corrupted, at, "bytes that were not sent like this", &[]));
         }
         let Event::Received { message } = event else { return Ok(()) };
-        let Message { id, .. } = message;
+        let id = message.id;
         let is_origin = |entry: &&Sending| message_of(entry) == message && entry.invoked.at <= at;
         let Some(entry) = self.sent.get(&id).copied().filter(is_origin) else {
             let text = format!("message {id}, which no client had given to its peer");

@@ -192,8 +192,10 @@ fn new_structs_and_enums_are_non_exhaustive() {
         }
     }
     // A node must answer every request, so it matches all of them. These types get no new variants.
-    let closed = ["Request", "Response"].map(|name| format!("rumormill::workload::convergence::{name}"));
-    exhaustive.retain(|path| !closed.contains(path));
+    for workload in ["channel", "convergence", "replicated_log"] {
+        let closed = ["Request", "Response"].map(|name| format!("rumormill::workload::{workload}::{name}"));
+        exhaustive.retain(|path| !closed.contains(path));
+    }
     // Likewise, an event loop must perform every action.
     exhaustive.retain(|path| path != "rumormill::driver::Action");
     assert!(

@@ -314,11 +314,13 @@ impl Parser<'_> {
         } else if is_call_of(&item.mac, "identifiers") {
             self.add_definition(place, &item.mac.parse_body().unwrap());
         } else if is_call_of(&item.mac, "config_with_load") {
-            // The fields follow the two arguments.
+            // The attributes of the struct precede the two arguments, and its fields follow them.
             let is_comma = |token: &TokenTree| matches!(token, TokenTree::Punct(it) if it.as_char() == ',');
             let tokens: Vec<TokenTree> = item.mac.tokens.clone().into_iter().collect();
             let fields = tokens.splitn(3, is_comma).last().unwrap();
-            self.add_definition(place, &syn::parse_quote!(pub struct Config { pub load: Load, #(#fields)* }));
+            let attributes = tokens.iter().take_while(|token| !matches!(token, TokenTree::Ident(_)));
+            let config = syn::parse_quote!(#(#attributes)* pub struct Config { pub load: Load, #(#fields)* });
+            self.add_definition(place, &config);
         }
     }
 }
