@@ -182,8 +182,9 @@ pub mod node {
     pub use rumormill_core::node::*;
     #[doc(inline)]
     pub use rumormill_core::node::{
-        Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Holds, Interface, Invariants,
-        LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles, View,
+        Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Holds,
+        Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles,
+        View,
     };
 }
 
@@ -417,11 +418,6 @@ pub mod run {
 #[cfg(doctest)]
 #[doc = include_str!("../docs/guides/rust-tests.md")]
 struct RustTests;
-
-/// Compiles and runs the code examples of `docs/guides/libraries.md`.
-#[cfg(doctest)]
-#[doc = include_str!("../docs/guides/libraries.md")]
-struct Libraries;
 
 /// Compiles and runs the code example of `docs/guides/disks.md`.
 #[cfg(doctest)]

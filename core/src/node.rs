@@ -8,8 +8,8 @@ pub(crate) mod torn_writes;
 pub(crate) mod unsent;
 
 pub use rumormill_node::node::{
-    Call, Context, Data, Durability, Effect, ErrorCode, EventOf, Holds, Interface, Invariants, LogLine, Node,
-    Rejection, RequestOf, ResponseOf, Role, Roles, View, library, solo,
+    Ambient, AmbientValues, Call, Context, Data, Durability, Effect, ErrorCode, EventOf, Holds, Interface,
+    Invariants, LogLine, Node, Rejection, RequestOf, ResponseOf, Role, Roles, View, library, solo,
 };
 #[doc(hidden)]
 pub use rumormill_node::node::{

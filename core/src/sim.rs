@@ -13,7 +13,7 @@
 
 use std::sync::Arc;
 
-use rumormill_node::internal::{RarePathSwitch, with_rare_paths};
+use rumormill_node::internal::{RarePathSwitch, ambient_values_at, begin_ambient, with_rare_paths};
 use serde::Serialize;
 
 use crate::base::id::{Members, NodeId};
@@ -219,9 +219,13 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         if is_closed_loop {
             clients = clients.in_closed_loop(setup.load_start..setup.storm_end);
         }
+        let hosts = {
+            let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed));
+            (0..count).map(|_| Host::new()).collect()
+        };
         Sim {
             now: Time::ZERO,
-            hosts: (0..count).map(|_| Host::new()).collect(),
+            hosts,
             network,
             disks: Disks::new(setup.seed, setup.reseed, setup.disk),
             deliverers: Deliverers::for_profile(setup.profile, count),

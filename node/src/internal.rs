@@ -2,8 +2,10 @@
 //! Nothing here is promised to users.
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
+pub use crate::node::ambient::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 use crate::node::file_operation::FileOperation;
 use crate::node::kernel::ThreadStall;
+pub use crate::node::library::wrappers::has_opaque_parts;
 use crate::node::log::LogQueue;
 pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};

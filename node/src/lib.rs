@@ -1,4 +1,4 @@
-//! The interface of a [`Node`](node::Node), its wire format, and the hosts that run it for real.
+//! The interface of a [`Node`], its wire format, and the hosts that run it for real.
 //! There is no simulator in this crate.
 //!
 //! A library that implements a protocol depends on this crate, and on `rumormill` only for its tests and
@@ -31,8 +31,13 @@ pub use base::{hash, topology};
 pub use base::{id, ratio, rng, time, value};
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub use node::notes;
-pub use node::{data_folder, driver, library, solo};
+pub use node::{Context, Node, data_folder, driver, library, solo};
 #[doc(inline)]
 pub use node::{service, stdio, wire};
-/// The crate `rand`, in the version that [`Context::rng`](node::Context::rng) works with.
+/// The crate `rand`, in the version that [`Context::rng`] works with.
 pub use rand;
+
+/// Compiles the code example of the README.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use crate::base::id::NodeId;
 use crate::node::service::Answer;
 
+pub(crate) mod ambient;
 #[doc(hidden)]
 pub mod client_hosts;
 mod context;
@@ -49,6 +50,7 @@ pub mod stdio;
 #[doc(hidden)]
 pub mod wire;
 
+pub use ambient::{Ambient, AmbientValues};
 pub use context::Context;
 #[doc(hidden)]
 pub use context::Neighbours;
@@ -96,7 +98,7 @@ pub trait Interface: 'static {
 /// - *Total*: a handler accepts any input in any state.
 ///   Broken invariants are assertions, and a failed assertion fails the run.
 /// - *Closed*: a handler uses only its state, its input and its context: no clock, no threads, no global
-///   state.
+///   state. [`Node::AMBIENT`] relaxes this rule and the next one.
 /// - *Ordered*: no container with a random iteration order.
 /// - *Atomic*: effects are applied after the handler has returned. By then, the handler's changes to the
 ///   node's durable state are on disk, unless the node says when it [syncs](Context::sync).
@@ -106,7 +108,6 @@ pub trait Interface: 'static {
 /// - *Amnesia*: a node that starts with an empty [`Node::Durable`] may have run before and lost its disk.
 ///   So the ids, slots and versions that it assigns must contain a nonce drawn in `start`.
 ///
-/// A node never sends messages to itself.
 /// If a node sets a timer that is already pending, the timer fires only at the new time.
 pub trait Node: Sized + 'static {
     /// Description of the protocol in one sentence, for `rumormill list`.
@@ -132,6 +133,12 @@ pub trait Node: Sized + 'static {
 
     /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.
     const DURABILITY: Durability = Durability::AtOnce;
+
+    /// Where `Instant::now()`, `rand::rng()` and the order of a `HashMap` come from in a simulation.
+    ///
+    /// If the node or its dependencies use them, set this to `rumormill_ambient::VIRTUAL`.
+    /// A node that runs for real always has the real ones.
+    const AMBIENT: Ambient = Ambient::REAL;
 
     /// Lists the roles of the nodes. Only [`Roles`] sets this.
     #[doc(hidden)]

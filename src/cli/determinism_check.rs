@@ -11,6 +11,7 @@ use crate::base::text::file_names::{from_os, to_os};
 use crate::campaign::difference::{find_first_difference, temp_folder};
 use crate::campaign::findings::determinism;
 use crate::interrupt::Interrupt;
+use crate::report::short::ADVICE_ON_DEPENDENCIES;
 use crate::report::terminal::{Screen, Terminal};
 
 /// Exit code if a repeated run differs.
@@ -44,9 +45,9 @@ pub(super) fn find_nondeterminism(
         if let Some(difference) = find_first_difference([("first run", &first), ("other run", rerun)])? {
             let hint = match loaded.scenario.program {
                 Some(_) => determinism::guess_cause(loaded.subject(), &difference),
-                None => {
-                    "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address."
-                }
+                None => &format!(
+                    "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address.\n{ADVICE_ON_DEPENDENCIES}"
+                ),
             };
             let number = difference.event_number;
             let text = format!("NOT DETERMINISTIC: event {number} of {label} differs\n{difference}{hint}\n");

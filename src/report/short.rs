@@ -29,8 +29,8 @@ mod seeds;
 pub(crate) use failure::{Findings, describe_further_failure};
 pub(crate) use history::HistoryReport;
 pub(crate) use hunt::{
-    describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_progress,
-    describe_warning, format_hunt,
+    ADVICE_ON_DEPENDENCIES, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle,
+    describe_progress, describe_warning, format_hunt,
 };
 pub(crate) use seeds::SeedsReport;
 

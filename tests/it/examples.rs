@@ -5,8 +5,8 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use support::{Workspace, root, skip_without};
 
-/// Files of the manual that build or measure rumormill itself.
-const NEED_THE_REPOSITORY: [&str; 1] = ["contrib/architectures.sh"];
+/// Files of the manual that build or measure rumormill itself, or belong to a crate that depends on it.
+const NEED_THE_REPOSITORY: [&str; 2] = ["contrib/architectures.sh", "examples/libraries/raftbare/storm.json"];
 
 #[cfg(unix)]
 #[test]

@@ -45,6 +45,7 @@ mod hosts;
 mod interrupted;
 mod liars;
 mod libraries;
+mod library_types;
 mod live;
 mod load;
 mod logs;

@@ -87,3 +87,42 @@ fn a_failure_names_the_limit_that_decided_it() {
         assert!(summary.evidence().is_some());
     }
 }
+
+/// Has a leader in one second out of four, from the third second on.
+struct Flapper(u64);
+
+impl Node for Flapper {
+    type Workload = Convergence<Step, u64>;
+    type Config = ();
+    type Message = Step;
+    type Timer = ();
+    type Durable = ();
+
+    fn start(_: &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
+        ctx.set_timer((), secs(1));
+        Flapper(0)
+    }
+
+    fn on_request(&mut self, _: Request<Step>, call: Call, ctx: &mut Context<'_, Self>) {
+        ctx.reply(call, Response::ReadOk { state: 0 });
+    }
+
+    fn on_message(&mut self, _: NodeId, _: Step, _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+        self.0 += 1;
+        ctx.set_timer((), secs(1));
+    }
+
+    fn invariants() -> Invariants<Self> {
+        Invariants::<Self>::new().eventually("a leader", |view| view.nodes().all(|(_, node)| node.0 % 4 == 2))
+    }
+}
+
+#[test]
+fn nodes_that_are_right_only_now_and_then_do_not_pass_late() {
+    let scenario = r#"{ "name": "flap", "nodes": 2, "protocol": { "flapper": {} }, "operations": [],
+                        "workload": { "convergence": { "time_limit": "2500ms" } } }"#;
+    let summary = of::<Flapper>().run(&read(of::<Flapper>(), "flap", scenario).unwrap(), None, None);
+    assert_eq!((summary.verdict, &*summary.problems[0].kind), (Verdict::Fail, "invariant: a leader"));
+}

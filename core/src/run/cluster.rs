@@ -261,7 +261,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.journal.steps += 1;
         self.now = self.now.max(self.sim.now());
         if !self.invariants.is_empty()
-            && let Some(violation) = self.invariants.check(&self.sim)
+            && let Some(violation) = self.sim.check(&mut self.invariants)
         {
             self.run_failed.set(true);
             panic!("{}", violation.text);

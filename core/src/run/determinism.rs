@@ -26,7 +26,8 @@ pub(super) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
     let difference = difference.as_deref().unwrap_or("A second run had another digest.");
     format!(
         "the run cannot be repeated. {difference}\nA handler depends on more than its state, its input and its context: look for \
-         `thread_rng`, the order of a `HashMap`, the real clock, or a static. `.once()` turns this check off"
+         `thread_rng`, the order of a `HashMap`, the real clock, or a static. If a dependency uses the first \
+         three, add the package `rumormill-ambient`. `.once()` turns this check off"
     )
 }
 

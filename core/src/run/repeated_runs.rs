@@ -90,7 +90,7 @@ impl Judgement {
 /// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No
 /// protocol can prevent this. For a counter, `values` is empty, and the result says whether wipes destroyed
 /// every copy of at least one increment. Other judges of stored data name no values either, so there it says
-/// whether all disks of the cluster, or of a role that it relies on, were lost.
+/// whether all disks of the cluster, or of a role that it relies on, were lost before the failure.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut copies = DurableCopies::new(values);
     let mut stores = Vec::from_iter(list_stores(protocol, scenario).into_iter().map(IntactDisks::new));
@@ -98,7 +98,8 @@ pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Valu
     observers.0.extend(stores.iter_mut().map(|store| store as &mut dyn Observer));
     let summary = protocol.run(scenario, None, Some(&mut observers));
 
-    let has_lost_store = stores.iter().any(IntactDisks::has_lost_all);
+    let certain_at = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);
+    let has_lost_store = stores.iter().any(|store| store.has_lost_all_by(certain_at));
     copies.has_lost_all_copies()
         || (values.is_empty() && has_lost_store && summary.problems.iter().all(may_be_lost_data))
 }
@@ -120,9 +121,22 @@ fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>>
 
 /// Returns whether a correct store has this problem once its data is gone. It would not panic, for example.
 fn may_be_lost_data(problem: &Problem) -> bool {
-    use ProblemKind::{Behind, InventedCommit, NoOrder, NonmonotonicPoll, PollSkip, WrittenTwice};
+    use ProblemKind::{
+        Behind, ConflictingCommit, InventedCommit, MissingCommit, NoOrder, NonmonotonicPoll, PollSkip,
+        WrittenTwice,
+    };
     // The anomalies of logs and transactions have no such kind.
     ProblemKind::of(problem).is_none_or(|kind| {
-        matches!(kind, NoOrder | WrittenTwice | Behind | InventedCommit | PollSkip | NonmonotonicPoll)
+        matches!(
+            kind,
+            NoOrder
+                | WrittenTwice
+                | Behind
+                | InventedCommit
+                | PollSkip
+                | NonmonotonicPoll
+                | ConflictingCommit
+                | MissingCommit
+        )
     })
 }

@@ -582,7 +582,7 @@ fn run_in_stages<'a, N: Node, W: EventCollector<EventOf<N>>>(
                 Some(sim.run())
             } else {
                 sim.run_with_checks(|sim: &Sim<'a, N, W>| {
-                    broken = invariants.check(sim);
+                    broken = sim.check(invariants);
                     aborted = abort.as_mut().and_then(|abort| abort(sim));
                     broken.is_none() && aborted.is_none()
                 })
@@ -595,7 +595,7 @@ fn run_in_stages<'a, N: Node, W: EventCollector<EventOf<N>>>(
     // The notes of a handler that panicked are still to be reported.
     sim.report_logs();
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
-    let unmet = if has_ended { invariants.check_end(&sim) } else { None };
+    let unmet = if has_ended { sim.check_end(invariants) } else { None };
     let problem = broken.as_ref().or(unmet.as_ref()).map(to_problem).or(aborted);
     let problem = problem.or_else(|| find_abnormal_end(&sim, outcome, max_events));
     if problem.is_none() {

@@ -3,7 +3,7 @@
 //!
 //! A skewed clock shows `since + offset + rate x (now - since)`, where `since` is the start of the fault. So
 //! a rate without an offset causes no jump when the fault begins. When the fault ends, the clock shows the
-//! virtual time again, which may be a jump back.
+//! virtual time again, which may be a jump back. A node's monotonic clock follows only the rates.
 
 use std::collections::BTreeMap;
 
@@ -21,6 +21,10 @@ pub(crate) struct Clocks {
     skews: BTreeMap<FaultIndex, ActiveSkew>,
     /// The steps that are in effect. They add up, also with a skew.
     steps: BTreeMap<FaultIndex, (NodeBits, Offset)>,
+    /// The monotonic clock of each node at `rates_since`. Empty as long as no clock has had another rate.
+    monotonic_times: Vec<Time>,
+    /// When a skew last began or ended.
+    rates_since: Time,
 }
 
 #[derive(Clone, Debug)]
@@ -34,6 +38,12 @@ struct ActiveSkew {
 impl Clocks {
     pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, node_count: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
+        if rate != Rate::ONE && self.monotonic_times.is_empty() {
+            self.monotonic_times = vec![since; node_count as usize];
+            self.rates_since = since;
+        }
+        self.advance_monotonic_clocks(since);
+
         let nodes = NodeBits::from_nodes(skew.nodes.iter(), node_count);
         self.skews.insert(fault, ActiveSkew { nodes, since, offset, rate });
     }
@@ -47,9 +57,36 @@ impl Clocks {
     }
 
     /// Ends the skew or the step that this fault caused, if any.
-    pub(crate) fn end(&mut self, fault: FaultIndex) {
+    pub(crate) fn end(&mut self, fault: FaultIndex, now: Time) {
+        if self.skews.contains_key(&fault) {
+            self.advance_monotonic_clocks(now);
+        }
         self.skews.remove(&fault);
         self.steps.remove(&fault);
+    }
+
+    /// Records the monotonic clocks, before their rates change.
+    fn advance_monotonic_clocks(&mut self, now: Time) {
+        for index in 0..self.monotonic_times.len() {
+            self.monotonic_times[index] = self.drifted_time(NodeId(index as u32), now);
+        }
+        self.rates_since = now;
+    }
+
+    /// Returns how far the node's monotonic clock is ahead of the virtual time.
+    #[inline]
+    pub(crate) fn drift(&self, node: NodeId, now: Time) -> Offset {
+        if self.monotonic_times.is_empty() {
+            return Offset::from_nanos(0);
+        }
+        Offset::from_nanos(self.drifted_time(node, now).as_nanos().wrapping_sub(now.as_nanos()) as i64)
+    }
+
+    #[cold]
+    fn drifted_time(&self, node: NodeId, now: Time) -> Time {
+        let span = now - self.rates_since;
+        self.monotonic_times[node.index()]
+            + self.skew_of(node).map_or(span, |skew| skew.rate.to_local_span(span))
     }
 
     /// Returns the time that the node's clock shows.

@@ -112,7 +112,7 @@ impl Surroundings<'_> {
         self.faults.waiting.retain(|waiting| waiting.index != index);
         self.faults.untouched.end(index);
         self.network.end_fault(index);
-        self.env.clocks.end(index);
+        self.env.clocks.end(index, self.now);
         self.disks.end_fault(index);
     }
 }
@@ -221,6 +221,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Crashes a node: applies `loss` to its disk, records the crash or wipe, and drops its queued inputs.
     pub(super) fn take_down(&mut self, id: NodeId, loss: DataLoss) {
+        let ambient = self.env.begin_ambient::<N>(id, self.now);
         let surviving_disk =
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
         let host = &mut self.hosts[id.index()];
@@ -231,9 +232,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let time = host.timestamp_after_inputs(self.now);
         let (surviving, lost_writes) = surviving_disk.unzip();
         let mut inbox = host.crash(surviving);
+        if loss == DataLoss::WholeDisk {
+            host.wipe();
+        }
+        drop(ambient);
+
         self.counters.crashes += u64::from(goes_down);
         if loss == DataLoss::WholeDisk {
-            self.hosts[id.index()].wipe();
             self.counters.wipes += 1;
             self.faults.wipes.push((id, time));
             self.record_rare(TraceEvent::Wipe(id), &());

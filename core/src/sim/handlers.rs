@@ -1,6 +1,8 @@
 //! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the
 //! handler requested.
 
+use rumormill_node::internal::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
+
 use super::clock::Clocks;
 use super::disk::Disk;
 use super::handler_status::InputKind;
@@ -15,8 +17,8 @@ use crate::node::client_hosts::{ClientHostEvent, HostedInputOf};
 use crate::node::inspection::{InspectedState, offers_state};
 use crate::node::kernel::KernelEvent;
 use crate::node::{
-    self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, InputOf, Node, Outbox, QueuedEffect,
-    RngScope, Source,
+    self, ClusterState, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, InputOf, Invariants,
+    Node, Outbox, QueuedEffect, RngScope, Source, Violation,
 };
 use crate::workload::EventCollector;
 
@@ -41,6 +43,55 @@ impl NodeEnvironment {
         let local_time = clocks.local_time(me, now);
         HandlerEnv { me, host_time: now, now: local_time, members, adjacency, value_sizes, rng }
     }
+
+    /// Returns the environment of a node's handler, and the guard during which the handler must run.
+    #[inline(always)]
+    fn begin_handler<N: Node>(
+        &mut self,
+        me: NodeId,
+        incarnation: u32,
+        source: Source,
+        now: Time,
+        outbox: &mut Outbox<N>,
+    ) -> (HandlerEnv<'_>, AmbientScope<N>) {
+        let drift = self.clocks.drift(me, now);
+        let mut env = self.for_handler(me, incarnation, source, now);
+        let ambient = begin_handler(&mut env, outbox, drift);
+        (env, ambient)
+    }
+
+    /// Returns the guard during which other code of a node than a handler must run, such as `to_durable`.
+    #[inline(always)]
+    pub(super) fn begin_ambient<N: Node>(&self, node: NodeId, now: Time) -> AmbientScope<N> {
+        begin_ambient(|| {
+            let key = self.keys.key_at(now).with(u64::from(node.0)).with(now.as_nanos());
+            let mut values = ambient_values_at(now, key.stream().next_word());
+            values.wall_time = self.clocks.local_time(node, now);
+            values.monotonic_time = now + self.clocks.drift(node, now);
+            values
+        })
+    }
+}
+
+impl<N: Node, W> Sim<'_, N, W> {
+    /// Checks the invariants after an event.
+    #[inline(always)]
+    pub(crate) fn check(&self, invariants: &mut Invariants<N>) -> Option<Violation>
+    where
+        Self: ClusterState<N>,
+    {
+        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0));
+        invariants.check(self)
+    }
+
+    /// Checks the invariants at the end of a run.
+    pub(crate) fn check_end(&self, invariants: &mut Invariants<N>) -> Option<Violation>
+    where
+        Self: ClusterState<N>,
+    {
+        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0));
+        invariants.check_end(self)
+    }
 }
 
 /// Why `Sim::outbox` is present when a handler begins: only a running handler takes it.
@@ -54,9 +105,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.begin_input(id, source);
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let host = &mut self.hosts[id.index()];
-        let env = self.env.for_handler(id, host.incarnation, source, self.now);
+        let (env, ambient) = self.env.begin_handler(id, host.incarnation, source, self.now, &mut outbox);
         let running = self.handler.begin(id, InputKind::of(&input), self.now, self.counters.events);
         node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
+        drop(ambient);
         running.end();
         self.show_state(id);
         self.apply_effects_rare(id, outbox);
@@ -79,7 +131,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             && attached.observer.wants_states()
         {
             attached.report_logs();
-            let state = InspectedState::of(self.hosts[id.index()].running_node());
+            let state = {
+                let _ambient = self.env.begin_ambient::<N>(id, self.now);
+                InspectedState::of(self.hosts[id.index()].running_node())
+            };
             attached.observer.see_state(self.now, id, &state);
         }
     }
@@ -90,15 +145,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn dispatch_message(&mut self, id: NodeId, from: NodeId, slot: u32) {
         self.begin_input(id, Source::Peer(from));
         let host = &mut self.hosts[id.index()];
-        let env = self.env.for_handler(id, host.incarnation, Source::Peer(from), self.now);
-        let node = host.running_node();
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
+        let (env, ambient) =
+            self.env.begin_handler(id, host.incarnation, Source::Peer(from), self.now, &mut outbox);
+        let node = host.running_node();
         let running = self.handler.begin(id, InputKind::Message, self.now, self.counters.events);
         {
             let _scope = outbox.notes.begin_scope(id, self.now);
             let ctx = &mut Context::new(&self.config, env, &mut outbox);
             node.on_message(from, self.in_flight.remove(slot).1, ctx);
         }
+        drop(ambient);
         running.end();
         self.show_state(id);
         self.apply_effects(id, outbox);
@@ -122,10 +179,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { N::DURABILITY.needs_sync() } {
             host.cold_state_mut().disk = Some(Disk::new(disk.clone()));
         }
-        let env = self.env.for_handler(id, incarnation, Source::Start, self.now);
-        let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
+        let (env, ambient) = self.env.begin_handler(id, incarnation, Source::Start, self.now, &mut outbox);
+        let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
         host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
+        drop(ambient);
         running.end();
         self.show_state(id);
         self.counters.restarts += u64::from(incarnation > 0);
@@ -259,6 +317,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     fn apply_effect(&mut self, id: NodeId, effect: EffectOf<N>) {
         match effect {
+            Effect::Send(to, message) if to == id => self.send_to_itself(id, message),
             Effect::Send(to, message) => self.send_owned(id, to, message),
             Effect::Reply(call, response) => self.send_response(id, &call, Ok(response)),
             Effect::Reject(call, rejection) => self.send_response(id, &call, Err(rejection)),

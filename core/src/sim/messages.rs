@@ -37,6 +37,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.send_with(src, dst, MayRepeat::Possibly, message, |message| message);
     }
 
+    /// Queues a message of a node to itself. It passes no link, so nothing is drawn for it.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn send_to_itself(&mut self, node: NodeId, message: N::Message) {
+        self.counters.sent += 1;
+        if let Some(observer) = &mut self.observer {
+            observer.report_send(self.now, node, &node, &message);
+        }
+        let slot = self.in_flight.insert((Envelope { src: node, dst: node, sent: self.now }, message));
+        self.schedule_slot(slot, Delivery::Once(self.now));
+    }
+
     /// Sends a borrowed or owned message. `into_owned` clones or moves it when it is stored.
     #[inline(always)]
     fn send_with<B: Borrow<N::Message>>(

@@ -5,6 +5,8 @@
 //! parsed and compared. Later messages get spot checks at growing intervals, because a variant may fail only
 //! with some contents, for example once a list is no longer empty.
 
+use rumormill_node::internal::has_opaque_parts;
+
 use super::Sim;
 use crate::base::id::max_node_id;
 use crate::node::wire::{CheckedVariants, NotSerializable, check_round_trip};
@@ -95,6 +97,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
         self.serialization_check.next_check = self.counters.sent + 1 + self.counters.sent / 4;
         match max_node_id(message).filter(|node| node.0 >= self.env.members.id_count()) {
             Some(node) => self.stop_at_invalid_payload(NotSerializable::unknown_node(message, node)),
+            None if has_opaque_parts(message) => {}
             None => self.check_payload(message),
         }
     }

@@ -15,9 +15,19 @@ use crate::sim::Cause;
 use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 
+pub(super) mod carried;
+
+use carried::CarriedText;
+
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
 pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
+    let body = carried::strip_frame(&body);
+    if let Some(CarriedText { head, fields }) =
+        serde_json::from_str(&body).ok().and_then(|fields| carried::read_text(&fields))
+    {
+        return truncate_chars(format!("{head} {}", fields.join(", ")).trim(), max_chars).into_owned();
+    }
     let (tag, mut fields) = tag_and_fields(&body);
     if is_packet(&body) {
         // For a socket packet, show only the data: the decoded content, or else the raw text.

@@ -143,22 +143,23 @@ impl Observer for DurableCopies<'_> {
 pub(crate) struct IntactDisks {
     all: IndexSet<NodeId>,
     intact: Holders,
+    lost_at: Option<Time>,
 }
 
 impl IntactDisks {
     pub(crate) fn new(nodes: Vec<NodeId>) -> IntactDisks {
         let all = IndexSet::from_iter(nodes);
-        IntactDisks { intact: Holders { nodes: all.clone(), was_lost: false }, all }
+        IntactDisks { intact: Holders { nodes: all.clone(), was_lost: false }, all, lost_at: None }
     }
 
-    /// Returns whether no disk was intact at some time.
-    pub(crate) fn has_lost_all(&self) -> bool {
-        self.intact.was_lost
+    /// Returns whether no disk was intact at some time up to this one.
+    pub(crate) fn has_lost_all_by(&self, time: Time) -> bool {
+        self.lost_at.is_some_and(|lost_at| lost_at <= time)
     }
 }
 
 impl Observer for IntactDisks {
-    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match event {
             TraceEvent::Deliver(envelope, _)
                 if self.intact.nodes.contains(&envelope.src) && self.all.contains(&envelope.dst) =>
@@ -167,6 +168,9 @@ impl Observer for IntactDisks {
             }
             TraceEvent::Wipe(node) => self.intact.wipe(*node),
             _ => {}
+        }
+        if self.intact.was_lost {
+            self.lost_at.get_or_insert(now);
         }
     }
 

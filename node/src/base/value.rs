@@ -392,7 +392,7 @@ pub fn mentions<T: Hash + ?Sized>(payload: &T, value: &Value) -> bool {
 }
 
 /// Returns whether hashing the payload passes `identity` to `write_i128`.
-fn contains_identity<T: Hash + ?Sized>(payload: &T, identity: i128) -> bool {
+pub(crate) fn contains_identity<T: Hash + ?Sized>(payload: &T, identity: i128) -> bool {
     let mut finder = ValueFinder { target: identity, is_found: false };
     payload.hash(&mut finder);
     finder.is_found

@@ -56,6 +56,12 @@ impl<'a, N: Node> Context<'a, N> {
         self.env.now
     }
 
+    /// Returns the time on this node's monotonic clock, which is the right one for timeouts.
+    /// It never jumps and never goes back, but like the node's timers it may run at another rate.
+    pub fn monotonic_now(&self) -> Time {
+        self.env.host_time + self.outbox.drift
+    }
+
     /// Returns the true time of the run, without the offset, drift and jumps of the node's clock.
     pub fn host_time(&self) -> Time {
         self.env.host_time
@@ -174,14 +180,16 @@ impl<'a, N: Node> Context<'a, N> {
         self.stream = Some(stream);
     }
 
-    /// Sends a message to a peer.
+    /// Sends a message to a node.
+    ///
+    /// A message to this node itself does not use the network: it arrives after the handler, without delay,
+    /// and no fault of the network affects it.
     ///
     /// # Panics
-    /// If `to` is this node or no node of the cluster.
+    /// If `to` is no node of the cluster.
     #[inline]
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
-        assert!(to != self.env.me, "{to} sends a message to itself");
         assert!(to.0 < self.env.members.id_count(), "{to} is not a node of the cluster");
         self.outbox.push(Effect::Send(to, message));
     }

@@ -5,7 +5,6 @@
 
 use std::collections::VecDeque;
 
-use crate::base::id::labels::NodeLabels;
 use crate::base::id::{ClientId, Members, NodeId, max_node_id};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
@@ -66,13 +65,14 @@ pub struct Driver<N: Node> {
     node: N,
     config: N::Config,
     env: Environment,
-    role_names: Option<NodeLabels>,
     /// The effects of the start until they are released, with the deadline for that.
     held_start: Option<(Time, Outbox<N>)>,
     timers: Timers<N::Timer>,
     /// The timers of background syncs.
     /// Unlike other timers, they cannot be cancelled, and equal ones do not replace each other.
     sync_timers: VecDeque<(Time, N::Timer)>,
+    /// The messages that the node has sent to itself, with their times.
+    own_messages: VecDeque<(Time, N::Message)>,
     actions: VecDeque<Action<N>>,
     /// Whether a node that does not sync has run a handler since its last [`Action::Store`].
     needs_store: bool,
@@ -128,7 +128,7 @@ impl<N: Node> Driver<N> {
         now: Time,
     ) -> Driver<N> {
         assert!(members.contains(me), "{me} is not a member of its cluster");
-        let role_names = show_role_names::<N>(&config, members.id_count());
+        let _names = show_role_names::<N>(&config, members.id_count());
         let mut env = Environment {
             keys: DomainKeys::new(seed, None, "node"),
             me,
@@ -143,10 +143,10 @@ impl<N: Node> Driver<N> {
             node,
             config,
             env,
-            role_names,
             held_start: Some((now + MAX_START_DELAY, outbox)),
             timers: Timers::new(),
             sync_timers: VecDeque::new(),
+            own_messages: VecDeque::new(),
             actions: VecDeque::new(),
             needs_store: false,
             log,
@@ -209,13 +209,20 @@ impl<N: Node> Driver<N> {
         if let Some((deadline, _)) = &self.held_start {
             return Some(*deadline);
         }
-        self.sync_timers.front().map(|(due, _)| *due).or_else(|| self.timers.next_due())
+        let sync_due = self.sync_timers.front().map(|(due, _)| *due);
+        let message_due = self.own_messages.front().map(|(sent, _)| *sent);
+        sync_due.or(message_due).or_else(|| self.timers.next_due())
     }
 
-    /// Fires the timers that are due.
+    /// Fires the timers that are due, and delivers the messages that the node has sent to itself.
     pub fn fire_timers(&mut self, now: Time) {
         if self.held_start.as_ref().is_some_and(|(deadline, _)| *deadline <= now) {
             self.release_start(now);
+        }
+
+        let me = self.env.me;
+        for (_, message) in std::mem::take(&mut self.own_messages) {
+            self.handle(Input::Message(me, message), Source::Peer(me), HandlerTime::on_time(now));
         }
 
         for (_, timer) in std::mem::take(&mut self.sync_timers) {
@@ -236,6 +243,7 @@ impl<N: Node> Driver<N> {
     /// Call it until it returns `None`, after the start and after each input or batch of inputs.
     pub fn next_action(&mut self) -> Option<Action<N>> {
         if std::mem::take(&mut self.needs_store) {
+            let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
             return Some(Action::Store(self.node.to_durable()));
         }
         self.actions.pop_front()
@@ -261,9 +269,7 @@ impl<N: Node> Driver<N> {
     }
 
     fn handle(&mut self, input: InputOf<N>, source: Source, time: HandlerTime) {
-        if let Some(names) = &self.role_names {
-            names.show_again();
-        }
+        let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
         self.release_start(time.now);
         let mut outbox = Outbox::with_log(&self.log);
         node::dispatch(
@@ -305,6 +311,9 @@ impl<N: Node> Driver<N> {
     fn queue_effects(&mut self, outbox: Outbox<N>, time: HandlerTime) {
         for effect in outbox.effects() {
             match effect {
+                Effect::Send(to, message) if to == self.env.me => {
+                    self.own_messages.push_back((time.now, message))
+                }
                 Effect::Send(to, message) => self.actions.push_back(Action::Send(to, message)),
                 Effect::Reply(call, response) => {
                     self.actions.push_back(Action::Reply(call.number(), Ok(response)))

@@ -13,7 +13,7 @@ use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node, SyncReques
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter, Stream};
-use crate::base::time::{Span, Time};
+use crate::base::time::{Offset, Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::service::Service;
@@ -124,7 +124,7 @@ impl HandlerEnv<'_> {
 
     /// Creates the handler's random number generator.
     #[inline]
-    pub(super) fn stream(&mut self) -> Stream {
+    pub(crate) fn stream(&mut self) -> Stream {
         let HandlerEnv { me, host_time, rng, .. } = self;
         let key = rng.run.key_at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
         key.with(host_time.as_nanos()).with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()
@@ -146,6 +146,8 @@ pub struct Outbox<N: Node> {
     #[doc(hidden)]
     pub notes: NoteSink,
     pub(crate) rare_paths: SwitchSlot,
+    /// How far the node's monotonic clock is ahead of the host's time.
+    pub(crate) drift: Offset,
 }
 
 /// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
@@ -181,6 +183,7 @@ impl<N: Node> Outbox<N> {
             syncs: Vec::new(),
             notes: NoteSink(None),
             rare_paths: SwitchSlot(None),
+            drift: Offset::from_nanos(0),
         }
     }
 
@@ -193,9 +196,10 @@ impl<N: Node> Outbox<N> {
     /// Copies all that the host has attached to another outbox, such as that of the node around a role.
     pub(super) fn inherit_from<M: Node>(&mut self, outer: &Outbox<M>) {
         // The pattern names every field, so that a new one cannot be forgotten here.
-        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes, rare_paths } = outer;
+        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes, rare_paths, drift } = outer;
         self.notes = notes.clone();
         self.rare_paths = rare_paths.clone();
+        self.drift = *drift;
     }
 
     /// Prepares the outbox for the next handler.

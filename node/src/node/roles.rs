@@ -10,7 +10,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::service::Answer;
-use super::{Call, Context, Durability, Invariants, Node, Rejection, RequestOf};
+use super::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
 
 mod disk;
@@ -111,6 +111,7 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
         (Durability::OnSync, _) | (_, Durability::OnSync) => Durability::OnSync,
         (Durability::AtOnce, Durability::AtOnce) => Durability::AtOnce,
     };
+    const AMBIENT: Ambient = A::AMBIENT.or(B::AMBIENT);
     const LIST_ROLES: Option<ListRoles<A::Config>> = Some(|config| Self::to_layout(config, 0));
 
     type Workload = A::Workload;

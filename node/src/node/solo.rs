@@ -4,7 +4,6 @@
 //! Time advances only with [`elapse`](Solo::elapse). Timers behave as under any other host.
 //! Syncs take no time, and a crash loses all unsynced writes.
 
-use crate::base::id::labels::NodeLabels;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
@@ -44,17 +43,13 @@ struct SoloHost {
     keys: DomainKeys,
     incarnation: u32,
     now: Time,
-    role_names: Option<NodeLabels>,
 }
 
 impl SoloHost {
     /// Returns the environment of a handler call.
     /// `earlier` counts the previous inputs from the same source at the same instant.
     fn env(&self, source: Source, earlier: u64) -> HandlerEnv<'_> {
-        let SoloHost { me, members, adjacency, keys, incarnation, now, role_names } = self;
-        if let Some(names) = role_names {
-            names.show_again();
-        }
+        let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
         let earlier = EarlierInputs::Known(earlier);
         let rng = RngScope { run: keys, incarnation: *incarnation, source, earlier };
         let (me, now, value_sizes) = (*me, *now, &ValueSizes::NONE);
@@ -72,10 +67,10 @@ impl<N: Node> Solo<N> {
             keys: DomainKeys::new(seed, None, "node"),
             incarnation: 0,
             now: Time::ZERO,
-            role_names: show_role_names::<N>(&config, nodes),
         };
         let log = LogQueue::default();
         let mut outbox = Outbox::with_log(&log);
+        let _names = show_role_names::<N>(&config, nodes);
         let node = node::start(&config, N::Durable::default(), host.env(Source::Start, 0), &mut outbox);
         let mut solo = Solo {
             node,
@@ -179,6 +174,7 @@ impl<N: Node> Solo<N> {
         self.timers.clear();
         self.open_requests.clear();
         let mut outbox = Outbox::with_log(&self.log);
+        let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(Source::Start, 0);
         self.node = node::start(&self.config, disk, env, &mut outbox);
         self.start_effects = self.take_effects(outbox);
@@ -194,6 +190,7 @@ impl<N: Node> Solo<N> {
         let SoloHost { me, now, .. } = self.host;
         let earlier = self.inputs.count_and_record(now, (u64::from(me.0), source.to_seed_word()));
         let mut outbox = Outbox::with_log(&self.log);
+        let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(source, earlier);
         node::dispatch(&mut self.node, &self.config, input, env, &mut outbox);
         self.take_effects(outbox)

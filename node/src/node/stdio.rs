@@ -105,7 +105,8 @@ impl RunningHost {
 impl Stdio {
     /// Creates a host that waits for `init`.
     pub fn new<N: Node>(config: N::Config, seed: u64) -> Stdio {
-        Stdio::from_node(Box::new(HostedNode::<N>::new(config, seed)))
+        let host = Stdio::from_node(Box::new(HostedNode::<N>::new(config, seed)));
+        Stdio { wire_error: NotSerializable::of_opaque::<N::Message>(), ..host }
     }
 
     fn from_node(node: Box<dyn ErasedNode>) -> Stdio {

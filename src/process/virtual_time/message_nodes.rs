@@ -255,7 +255,7 @@ impl MessageNodes {
                 if dst != me {
                     return ctx.send(dst, message);
                 }
-                // A simulated node cannot send to itself, so a timer delivers the message.
+                // Unlike that of a node in Rust, such a message takes some time.
                 node.last_id += 1;
                 node.self_messages.insert(node.last_id, message);
                 ctx.set_timer(Timer::Note(node.last_id), SELF_SEND_LATENCY);

@@ -93,13 +93,17 @@ fn describe_runs(result: &HuntResult) -> String {
     )
 }
 
+/// What to do if a node in Rust is not deterministic, and its own code is not the cause.
+pub(crate) const ADVICE_ON_DEPENDENCIES: &str = "If a dependency uses them, add the package `rumormill-ambient` to the \
+    node. If that does not help, test it with `--bin PROGRAM --virtual -- serve`, which is slower.";
+
 fn add_divergence(screen: &mut Screen, Divergence { seed, difference, rerun }: &Divergence) {
     screen.blank();
     screen.paragraph(
         2,
         &format!(
             "NOT DETERMINISTIC: two runs of seed {seed} differ, so a failure may not repeat. Look for a HashMap, \
-             a real clock, a static variable, or random numbers that are not from `ctx.rng()`."
+             a real clock, a static variable, or random numbers that are not from `ctx.rng()`. {ADVICE_ON_DEPENDENCIES}"
         ),
     );
     for line in difference.iter().flat_map(|text| text.lines()) {

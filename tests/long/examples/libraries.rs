@@ -1,4 +1,4 @@
-//! The example nodes around tikv's raft and OmniPaxos.
+//! The example nodes around consensus libraries, and the package `rumormill-ambient`.
 
 use support::{root, skip_without};
 
@@ -12,6 +12,29 @@ fn the_nodes_around_libraries_pass_their_tests() {
     }
     let mut cargo = cargo_in(&root());
     cargo.args(["test", "--locked", "--manifest-path", "examples/libraries/Cargo.toml"]);
-    cargo.args(["--target-dir", "target/libraries", "-p", "raft-node", "-p", "omnipaxos-node"]);
+    cargo.args([
+        "--target-dir",
+        "target/libraries",
+        "-p",
+        "raft-node",
+        "-p",
+        "omnipaxos-node",
+        "-p",
+        "raftbare-node",
+        "-p",
+        "lease",
+    ]);
     run_checked(cargo.env("RUSTFLAGS", "-D warnings"));
+}
+
+/// The lints of the main workspace do not reach it.
+#[test]
+fn the_ambient_package_is_formatted_and_has_no_lints() {
+    if skip_without(&["cargo"]) {
+        return;
+    }
+    let manifest = ["--manifest-path", "ambient/Cargo.toml"];
+    run_checked(cargo_in(&root()).args(["fmt", "--check"]).args(manifest));
+    let options = ["--locked", "--target-dir", "target/ambient", "--", "-D", "warnings"];
+    run_checked(cargo_in(&root()).arg("clippy").args(manifest).args(options));
 }

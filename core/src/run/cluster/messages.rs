@@ -7,6 +7,7 @@ use crate::base::time::Time;
 use crate::node::Node;
 use crate::sim::Envelope;
 use crate::sim::fault::FaultKind;
+use crate::sim::network::Profile;
 use crate::workload::Workload;
 
 /// A message between nodes that has not arrived.
@@ -58,11 +59,14 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     }
 
     /// Runs the cluster until the next message from `from` to `to` is due, and drops only that message.
+    /// With [`once`](super::Builder::once) or the profile "maelstrom", others on the link that are due at
+    /// that instant are lost, too.
     ///
     /// # Panics
     /// If no such message is in flight.
     #[track_caller]
     pub fn lose(&mut self, from: u32, to: u32) {
+        assert!(from != to, "a message of a node to itself cannot be lost");
         let due = self.next_arrival(from, to);
         if due > self.now {
             self.run_through(Time::from_nanos(due.as_nanos() - 1));
@@ -70,7 +74,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 
         // A cut for one instant needs no repetition of the run, but drops all that is due then.
         let is_due = |message: &InFlight<'_, _>| (message.from, message.to, message.due) == (from, to, due);
-        if self.in_flight().into_iter().filter(is_due).count() > 1 {
+        let can_pick = self.journal.checks_determinism && self.scenario.profile == Profile::Ideal;
+        if can_pick && self.in_flight().into_iter().filter(is_due).count() > 1 {
             let first = self.pick(is_due);
             self.lose_message(first);
         } else {

@@ -75,7 +75,9 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             panic!("no such message is in flight at {}", self.now)
         };
         let Some(picked) = self.identify_in_flight()[index].1 else {
-            panic!("this message cannot be picked, because the network has not decided when it arrives")
+            panic!(
+                "this message cannot be picked, because it is for its own sender, or its arrival is still open"
+            )
         };
         picked
     }

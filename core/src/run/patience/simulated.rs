@@ -18,6 +18,11 @@ use crate::run::warnings::{WarningKind, add_warnings};
 use crate::scenario::Scenario;
 use crate::workload::{Evidence, Outcome, Phase, ReadOrWrite, RunContext, Verdict, Workload};
 
+/// The pauses after which nodes that were right late must still be right.
+/// They share no period, so that nodes which flap are unlikely to meet them all.
+const CONFIRMATION_PAUSES: [Span; 4] =
+    [Span::from_millis(370), Span::from_millis(1_130), Span::from_millis(2_710), Span::from_millis(5_230)];
+
 type ConfigOf<N> = <<N as Node>::Workload as Workload>::Config;
 
 /// The state of a [load that goes on](Workload::LOAD_EXTENSION) after its time limit.
@@ -106,12 +111,17 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
         match self.retry(summary.clone(), invariants, unmet, &[]) {
             WaitEnd::Decided(late) if late.verdict == Verdict::Fail => return self.to_failure(&late),
             WaitEnd::Decided(late) => {
-                let needed = format_span(self.sim.end().since(late.storm_end));
+                let needed = format_span(late.ended.since(late.storm_end));
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
                 let text = format!(
-                    "the nodes were right only {needed} after the faults; to demand that sooner, set `settle`"
+                    "the nodes were right only {needed} after the faults; to demand that sooner, set `settle` below 10 s"
                 );
                 add_warnings(summary, [(text, WarningKind::of(&"late"))]);
+            }
+            // What was missing at first has come, but something else has not.
+            WaitEnd::Expired(mut late, limit) if late.problems[0].kind != summary.problems[0].kind => {
+                late.name_limit(limit, self.scenario);
+                return self.to_failure(&late);
             }
             WaitEnd::Expired(_, limit) => summary.name_limit(limit, self.scenario),
             WaitEnd::Stopped(recovery) => return recovery,
@@ -164,24 +174,45 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
                 return WaitEnd::Expired(summary, limit);
             };
 
-            match self.run_round(time, invariants, writers, retries.waited().is_zero()) {
-                Ok(()) => {}
+            let round = self.run_round(time, invariants, writers, retries.waited().is_zero());
+            // Events cannot be taken back, but states can be right by chance.
+            let pauses = if writers.is_empty() { &CONFIRMATION_PAUSES[..] } else { &[] };
+            match round.and_then(|()| self.judge_repeatedly(invariants, pauses)) {
+                Ok(judged) => (summary, unmet) = judged,
                 Err(stopped) if stopped.has_failed() => return WaitEnd::Stopped(*stopped),
                 Err(_) => return WaitEnd::Expired(summary, Limit::Events(waited)),
             }
-            unmet = invariants.check_end(self.sim);
-            let problem = unmet.as_ref().map(to_problem);
-            let positions = self.list_current_entries();
-            summary = self.plan.summary::<N>(
-                self.scenario,
-                self.load,
-                self.sim,
-                Some(&positions),
-                problem,
-                self.detail,
-            );
         }
         WaitEnd::Decided(summary)
+    }
+
+    /// Judges now, and again after each pause as long as nothing fails.
+    /// Returns the first failure with its unmet invariant, or else the first summary.
+    fn judge_repeatedly(
+        &mut self,
+        invariants: &mut Invariants<N>,
+        pauses: &[Span],
+    ) -> Result<(Summary, Option<Violation>), Box<Recovery>> {
+        let first = self.judge(invariants);
+        if first.0.verdict == Verdict::Fail {
+            return Ok(first);
+        }
+        for pause in pauses {
+            self.run_round(self.sim.end() + *pause, invariants, &[], false)?;
+            let later = self.judge(invariants);
+            if later.0.verdict == Verdict::Fail {
+                return Ok(later);
+            }
+        }
+        Ok(first)
+    }
+
+    fn judge(&self, invariants: &mut Invariants<N>) -> (Summary, Option<Violation>) {
+        let unmet = self.sim.check_end(invariants);
+        let problem = unmet.as_ref().map(to_problem);
+        let positions = self.list_current_entries();
+        let Wait { scenario, load, plan, detail, .. } = *self;
+        (plan.summary::<N>(scenario, load, self.sim, Some(&positions), problem, detail), unmet)
     }
 
     /// Writes, runs until `time`, and repeats the final request. Fails if the simulation stops before that.
@@ -199,7 +230,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
 
         let timeout = self.scenario.timeout;
         let has_ended = Cell::new(false);
-        let mut check = |sim: &JudgedSim<'a, N>| invariants.check(sim).as_ref().map(to_problem);
+        let mut check = |sim: &JudgedSim<'a, N>| sim.check(invariants).as_ref().map(to_problem);
         let recovery = check_simulation(self.sim, Some(&mut check), &|cluster| {
             let mut run = || {
                 if is_first {

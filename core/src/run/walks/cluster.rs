@@ -193,7 +193,7 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
 
     /// Judges the history without the final reads before `first_entry`, which came too early.
     fn judge(&mut self, faults_end: Time, first_entry: usize) -> Verdict {
-        if self.is_broken || self.invariants.check_end(self.sim).is_some() {
+        if self.is_broken || self.sim.check_end(&mut self.invariants).is_some() {
             return Verdict::Fail;
         }
         let mut history = Cow::Borrowed(self.sim.history());
@@ -218,7 +218,7 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
             return false;
         }
         self.is_broken = self.stepper.event_count() >= self.shared.setup.max_events
-            || (self.stepper.has_changed_nodes() && self.invariants.check(self.sim).is_some());
+            || (self.stepper.has_changed_nodes() && self.sim.check(&mut self.invariants).is_some());
         !self.is_broken
     }
 }

@@ -180,6 +180,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(crate) fn last_crash_state(&self, id: NodeId) -> u32 {
         let disk = self.hosts[id.index()].cold_state().and_then(|cold| cold.disk.as_deref());
         let Some((disk, node)) = disk.zip(self.node(id)) else { return 0 };
+        let _ambient = self.env.begin_ambient::<N>(id, self.now);
         match N::program_disks(&self.config) {
             Some(disks) => disks.last_crash_state(id),
             None => CrashStates::new(disk.versions(node), N::DURABILITY).last_number(),

@@ -43,7 +43,7 @@ impl Cut {
     pub(in crate::sim) fn cuts(&self, src: NodeId, dst: NodeId) -> bool {
         match self {
             Cut::Groups(groups) => groups[src.index()].zip(groups[dst.index()]).is_some_and(|(a, b)| a != b),
-            Cut::OneWay(from, to) => from.contains(src) && to.contains(dst),
+            Cut::OneWay(from, to) => src != dst && from.contains(src) && to.contains(dst),
             Cut::Ring { place: positions, len, reach } => {
                 let Some((from, to)) = positions[src.index()].zip(positions[dst.index()]) else {
                     return false;

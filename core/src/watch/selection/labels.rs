@@ -14,6 +14,7 @@ use super::event_kind::{TYPE_KEYS, words};
 use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::watch::descriptions::Fields;
+use crate::watch::descriptions::carried::{CarriedText, read_text, strip_frame};
 
 /// Keys that match a reply with its request.
 pub(super) const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
@@ -82,13 +83,22 @@ pub(super) struct Labeller<'a> {
     pub(super) followed: &'a [String],
 }
 
+/// Returns the label of a message whose sender has given it a text.
+fn label_carried(fields: &Fields<'_>) -> Option<Label> {
+    let CarriedText { head, fields } = read_text(fields)?;
+    let shorten = |text: &String| truncate_chars(text, MAX_FIELD_CHARS).into_owned();
+    Some(Label { head: shorten(&head), fields: fields.iter().map(shorten).collect() })
+}
+
 impl Labeller<'_> {
     /// Returns the label of a JSON body.
     pub(super) fn label(self, body: &str) -> (Label, Content) {
+        let body = &*strip_frame(body);
         match serde_json::from_str::<Fields<'_>>(body) {
             Ok(fields) if fields.contains_key("packet_header") => self.label_packet(&fields),
             Ok(fields) => {
-                (label_http(&fields).unwrap_or_else(|| self.label_object(&fields, 0)), Content::Readable)
+                let label = label_carried(&fields).or_else(|| label_http(&fields));
+                (label.unwrap_or_else(|| self.label_object(&fields, 0)), Content::Readable)
             }
             Err(_) => (Label::plain(self.field(body, 0)), Content::Readable),
         }

@@ -12,6 +12,7 @@ use super::timeline::{Entry, Event, Note, Outcome};
 use crate::base::hash::{IndexMap, hash_of};
 use crate::base::id::NodeId;
 use crate::base::text::printable;
+use crate::watch::descriptions::carried::strip_frame;
 
 /// Maximum number of numbers that are kept of one text.
 const MAX_NUMBERS: usize = 64;
@@ -110,7 +111,7 @@ impl Text {
             frame: hash_frame(&label),
             identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
             numbers: find_numbers(if content == Content::Words { &label.fields[1] } else { &text }),
-            kind: if format == Format::Json { EventKind::of_message(body) } else { template },
+            kind: if format == Format::Json { EventKind::of_message(&strip_frame(body)) } else { template },
             label,
             content,
             template,

@@ -30,7 +30,7 @@ struct IrohNode {
 
 impl IrohNode {
     fn handle(&mut self, event: InEvent<NodeId>, ctx: &mut Context<'_, Self>) {
-        let now = *ORIGIN + std::time::Duration::from_nanos(ctx.now().as_nanos());
+        let now = *ORIGIN + std::time::Duration::from_nanos(ctx.monotonic_now().as_nanos());
         let effects: Vec<OutEvent<NodeId>> = ctx.lend_rng(|_| self.state.handle(event, now, None).collect());
         for effect in effects {
             match effect {

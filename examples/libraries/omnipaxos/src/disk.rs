@@ -2,7 +2,6 @@
 //! There is no compaction and no reconfiguration.
 
 use std::cell::{Cell, RefCell, RefMut};
-use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use kv_store::Command;
@@ -10,28 +9,21 @@ use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::storage::{self, NoSnapshot, StopSign, Storage, StorageOp, StorageResult};
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(crate) struct Entry(pub(crate) Command);
+/// An entry of the log.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Entry(pub(crate) Command);
 
 impl storage::Entry for Entry {
     type Snapshot = NoSnapshot;
 }
 
 /// The durable state of a node.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default)]
 pub struct Disk {
     pub(crate) log: Vec<Entry>,
     decided: usize,
     promise: Option<Ballot>,
     pub(crate) accepted: Option<Ballot>,
-}
-
-// `Ballot` does not implement `Hash`.
-impl Hash for Disk {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        let ballots = [self.promise, self.accepted].map(|ballot| Some((ballot?.n, ballot?.pid)));
-        (&self.log, self.decided, ballots).hash(hasher);
-    }
 }
 
 /// A handle to the disk. OmniPaxos gives no access to the storage that it owns, so the node keeps a clone.

@@ -13,13 +13,13 @@ use omnipaxos::messages::sequence_paxos::{PaxosMessage, PaxosMsg};
 use omnipaxos::util::LogEntry;
 use omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig};
 use rumormill::NodeId;
-use rumormill::library::{Arrival, Connections, Frame, Packet};
+use rumormill::library::{Arrival, Connections, Frame, Opaque};
 use rumormill::node::{Call, Context, Durability, Invariants, Node};
 use rumormill::time::Span;
 use rumormill::workload::lin_kv::{LinKv, Request};
 
-pub use disk::Disk;
-use disk::{Entry, SharedDisk};
+use disk::SharedDisk;
+pub use disk::{Disk, Entry};
 
 const TICK: Span = Span::from_millis(150);
 const CONNECTION_TIMEOUT: Span = Span::from_secs(1);
@@ -32,7 +32,7 @@ pub struct PaxosNode {
     pid: u64,
     paxos: OmniPaxos<Entry, SharedDisk>,
     disk: SharedDisk,
-    connections: Connections<Packet>,
+    connections: Connections<Opaque<Message<Entry>>>,
     /// The ballot and log length that each follower last acknowledged. Only the invariant reads it.
     acks: BTreeMap<NodeId, (Ballot, usize)>,
 }
@@ -49,12 +49,12 @@ pub enum Timer {
 impl Node for PaxosNode {
     type Workload = LinKv;
     type Config = Config;
-    type Message = Frame<Packet>;
+    type Message = Frame<Opaque<Message<Entry>>>;
     type Timer = Timer;
-    type Durable = Disk;
+    type Durable = Opaque<Disk>;
     const DURABILITY: Durability = Durability::OnSync;
 
-    fn start(_: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
+    fn start(_: &Config, Opaque(disk): Opaque<Disk>, ctx: &mut Context<'_, Self>) -> Self {
         let (pid, disk) = (to_pid(ctx.me()), SharedDisk::new(disk));
         let nodes = ctx.nodes().iter().map(to_pid).collect();
         let cluster = ClusterConfig { configuration_id: 1, nodes, ..Default::default() };
@@ -88,11 +88,10 @@ impl Node for PaxosNode {
         self.flush(ctx);
     }
 
-    fn on_message(&mut self, from: NodeId, frame: Frame<Packet>, ctx: &mut Context<'_, Self>) {
+    fn on_message(&mut self, from: NodeId, frame: Self::Message, ctx: &mut Context<'_, Self>) {
         for arrival in self.connections.receive(ctx, from, frame) {
             match arrival {
-                Arrival::Content(packet) => {
-                    let message = serde_json::from_slice(packet.bytes()).expect("packets arrive intact");
+                Arrival::Content(Opaque(message)) => {
                     if let Message::SequencePaxos(PaxosMessage { msg: PaxosMsg::Accepted(ack), .. }) =
                         &message
                     {
@@ -121,8 +120,8 @@ impl Node for PaxosNode {
         self.flush(ctx);
     }
 
-    fn to_durable(&self) -> Disk {
-        self.disk.state.borrow().clone()
+    fn to_durable(&self) -> Opaque<Disk> {
+        Opaque(self.disk.state.borrow().clone())
     }
 
     fn invariants() -> Invariants<Self> {
@@ -157,7 +156,7 @@ impl PaxosNode {
             self.send_outgoing(ctx);
         }
         if self.disk.needs_sync.take() {
-            ctx.sync(&self.disk.state.borrow());
+            ctx.sync(&self.to_durable());
         }
         self.send_outgoing(ctx);
 
@@ -172,12 +171,7 @@ impl PaxosNode {
         let mut messages = Vec::new();
         self.paxos.take_outgoing_messages(&mut messages);
         for message in messages {
-            let label = match message {
-                Message::BLE(_) => "election",
-                Message::SequencePaxos(_) => "paxos",
-            };
-            let packet = Packet::new(serde_json::to_vec(&message).expect("messages serialize"));
-            self.connections.send(ctx, NodeId(message.get_receiver() as u32 - 1), packet.with_text(label));
+            self.connections.send(ctx, NodeId(message.get_receiver() as u32 - 1), Opaque(message));
         }
     }
 }

@@ -4,10 +4,9 @@ use std::rc::Rc;
 
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, Ready, Storage, StorageError};
-use serde::{Deserialize, Serialize};
 
 /// The durable state of a node.
-#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default)]
 pub struct Disk {
     pub(crate) voters: Vec<u64>,
     term: u64,

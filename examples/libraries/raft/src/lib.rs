@@ -3,46 +3,43 @@
 mod disk;
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use kv_store::{Bug, Config, Store};
-use protobuf::Message as _;
-use raft::eraftpb::{Entry, Message};
+use raft::eraftpb::{Entry, Message, MessageType};
 use raft::{RawNode, StateRole};
 use rumormill::NodeId;
-use rumormill::library::Packet;
-use rumormill::node::{Call, Context, Durability, Invariants, Node};
-use rumormill::rand::RngExt as _;
+use rumormill::library::Opaque;
+use rumormill::node::{Ambient, Call, Context, Durability, Invariants, Node};
 use rumormill::time::Span;
 use rumormill::workload::lin_kv::{LinKv, Request};
 
 pub use disk::Disk;
 
 const TICK: Span = Span::from_millis(50);
-const ELECTION_TICKS: Range<usize> = 5..10;
 
 /// A member of a Raft group.
 pub struct RaftNode {
     /// The result of all entries that this node has applied.
     pub store: Store,
     raw: RawNode<Disk>,
-    election_ticks: usize,
 }
 
 impl Node for RaftNode {
     type Workload = LinKv;
     type Config = Config;
-    type Message = Packet;
+    // The `Debug` text of a message does not begin with its type.
+    type Message = Opaque<(MessageType, Message)>;
     type Timer = ();
-    type Durable = Disk;
+    type Durable = Opaque<Disk>;
     const DURABILITY: Durability = Durability::OnSync;
+    // raft draws its election timeouts from `thread_rng`.
+    const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
 
-    fn start(_: &Config, mut disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
+    fn start(_: &Config, Opaque(mut disk): Opaque<Disk>, ctx: &mut Context<'_, Self>) -> Self {
         disk.voters = ctx.nodes().iter().map(to_raft_id).collect();
         let config = raft::Config {
             id: to_raft_id(ctx.me()),
-            election_tick: ELECTION_TICKS.start,
-            max_election_tick: ELECTION_TICKS.end,
+            election_tick: 5,
             heartbeat_tick: 2,
             max_size_per_msg: raft::NO_LIMIT,
             pre_vote: true,
@@ -51,7 +48,7 @@ impl Node for RaftNode {
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let raw = RawNode::new(&config, disk, &logger).expect("the configuration is valid");
         ctx.set_timer((), TICK);
-        RaftNode { store: Store::default(), raw, election_ticks: ELECTION_TICKS.start }
+        RaftNode { store: Store::default(), raw }
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
@@ -65,8 +62,7 @@ impl Node for RaftNode {
         self.handle_ready(ctx);
     }
 
-    fn on_message(&mut self, _: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
-        let message = Message::parse_from_bytes(packet.bytes()).expect("packets arrive intact");
+    fn on_message(&mut self, _: NodeId, Opaque((_, message)): Self::Message, ctx: &mut Context<'_, Self>) {
         match self.raw.step(message) {
             // The client of a dropped proposal times out.
             Ok(()) | Err(raft::Error::ProposalDropped) => self.handle_ready(ctx),
@@ -76,18 +72,12 @@ impl Node for RaftNode {
 
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
         ctx.set_timer((), TICK);
-        // raft draws its election timeout from `thread_rng`.
-        // A draw from the seed replaces it, so that runs repeat.
-        if self.raw.raft.election_elapsed == 0 {
-            self.election_ticks = ctx.rng().random_range(ELECTION_TICKS);
-        }
-        self.raw.raft.set_randomized_election_timeout(self.election_ticks);
         self.raw.tick();
         self.handle_ready(ctx);
     }
 
-    fn durable(&self) -> &Disk {
-        self.raw.store()
+    fn to_durable(&self) -> Opaque<Disk> {
+        Opaque(self.raw.store().clone())
     }
 
     fn invariants() -> Invariants<Self> {
@@ -126,7 +116,7 @@ impl RaftNode {
                 send(ready.take_persisted_messages(), ctx);
             }
             if ready.must_sync() {
-                ctx.sync(self.raw.store());
+                ctx.sync(&self.to_durable());
             }
             send(ready.take_persisted_messages(), ctx);
 
@@ -147,8 +137,7 @@ impl RaftNode {
 
 fn send(messages: Vec<Message>, ctx: &mut Context<'_, RaftNode>) {
     for message in messages {
-        let packet = Packet::new(message.write_to_bytes().expect("messages serialize"));
-        ctx.send(NodeId(message.to as u32 - 1), packet.with_text(format!("{:?}", message.msg_type)));
+        ctx.send(NodeId(message.to as u32 - 1), Opaque((message.msg_type, message)));
     }
 }
 

@@ -45,18 +45,12 @@ impl NodeLabels {
     }
 
     fn from_labels(labels: Labels) -> NodeLabels {
-        let labels = NodeLabels(Arc::new(labels));
-        labels.show_again();
-        labels
-    }
-
-    /// Shows these names on the calling thread, in place of any that it has shown since.
-    pub(crate) fn show_again(&self) {
-        let own = Arc::downgrade(&self.0);
+        let labels = Arc::new(labels);
         SHOWN.with_borrow_mut(|shown| {
-            shown.retain(|labels| labels.strong_count() > 0 && !labels.ptr_eq(&own));
-            shown.push(own);
+            shown.retain(|labels| labels.strong_count() > 0);
+            shown.push(Arc::downgrade(&labels));
         });
+        NodeLabels(labels)
     }
 
     /// Returns the node with this label, the first one of a role with this name, or that of an id such as

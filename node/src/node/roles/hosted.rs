@@ -2,6 +2,7 @@
 
 use super::list::RoleList;
 use crate::base::hash::hash_of;
+use crate::node::library::wrappers::has_inexact_hash;
 use crate::node::{Context, Effect, Node, Outbox, QueuedEffect, SyncRequest};
 
 /// The conversions from the types of a role to those of the outer node.
@@ -63,7 +64,7 @@ impl<R: RoleList> Hosted<R> {
         if let Some(synced_hash) = &mut self.synced_hash {
             let state = self.node.to_durable();
             let hash = hash_of(&state);
-            if std::mem::replace(synced_hash, hash) != hash {
+            if std::mem::replace(synced_hash, hash) != hash || has_inexact_hash(&state) {
                 outer.push_sync((embedding.durable)(state), None);
             }
         }

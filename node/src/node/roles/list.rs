@@ -9,6 +9,7 @@ use super::hosted::{Embedding, Hosted};
 use super::layout::{RoleIds, RoleLayout};
 use super::{Either, Role, Roles};
 use crate::base::hash::hash_of;
+use crate::node::library::wrappers::has_opaque_parts;
 use crate::node::{Context, Node};
 
 /// One role, or several. No public path leads to this trait.
@@ -92,6 +93,9 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
 
 /// Keeps a node from overwriting what it stored while it had another role.
 fn assert_unused<N: Node>(durable: &N::Durable) {
-    let is_unused = hash_of(durable) == hash_of(&N::Durable::default());
+    let hash_default = || hash_of(&N::Durable::default());
+    // The default of a library may contain a random id or the time. An `Opaque` is never stored for real.
+    let is_comparable = || !has_opaque_parts(durable) && hash_default() == hash_default();
+    let is_unused = hash_of(durable) == hash_default() || !is_comparable();
     assert!(is_unused, "the stored state is that of another role; start the node with its earlier settings");
 }

@@ -70,6 +70,9 @@ pub fn serve(
     output: &mut dyn Write,
     log: &mut dyn Write,
 ) -> Result<(), Failure> {
+    if let Some(error) = host.serialization_error() {
+        return Err(error.clone().into());
+    }
     let (sender, receiver) = sync_channel(MAX_UNREAD_LINES);
     // All handlers run on the current thread.
     let reader = std::thread::Builder::new().spawn(move || read_lines(input, &sender));

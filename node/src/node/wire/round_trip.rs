@@ -9,6 +9,7 @@ use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::node::Data;
+use crate::node::library::wrappers::{NOT_SERVABLE, Opaque};
 
 /// The error for a payload that cannot be sent as JSON: the payload's type and variant, the reason, and a
 /// hint for the fix.
@@ -20,6 +21,16 @@ pub struct NotSerializable {
 }
 
 impl NotSerializable {
+    /// Returns the error for a type of messages that is an `Opaque`, or has one as a type argument.
+    /// One in a field is noticed only when it is sent.
+    pub(crate) fn of_opaque<T>() -> Option<NotSerializable> {
+        let type_path = std::any::type_name::<T>();
+        let opaque_path = std::any::type_name::<Opaque<()>>().trim_end_matches("()>");
+        let to_error =
+            || NotSerializable { type_path: type_path.to_owned(), reason: NOT_SERVABLE.to_owned() };
+        type_path.contains(opaque_path).then(to_error)
+    }
+
     /// Returns the error for a message that contains the id of a node outside the cluster.
     /// Its receiver would reject it.
     pub fn unknown_node<T: Data>(message: &T, node: NodeId) -> NotSerializable {

@@ -198,6 +198,9 @@ fn new_structs_and_enums_are_non_exhaustive() {
     }
     // Likewise, an event loop must perform every action.
     exhaustive.retain(|path| path != "rumormill::driver::Action");
+    // Users build and match the wrappers of their own types, which have nothing else.
+    exhaustive
+        .retain(|path| !["rumormill::library::Opaque", "rumormill::library::Portable"].contains(&&**path));
     assert!(
         exhaustive.is_empty(),
         "no release has these types, so they need #[non_exhaustive]: {exhaustive:#?}"

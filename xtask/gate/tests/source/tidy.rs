@@ -151,7 +151,7 @@ fn list_wide_comments(source: &str) -> Vec<&str> {
 
 #[test]
 fn comments_are_no_wider_than_code() {
-    let folders = "src core linux node protocols tests benches examples template xtask".split(' ');
+    let folders = "src ambient core linux node protocols tests benches examples template xtask".split(' ');
     let mut wide = Vec::new();
     for file in folders.flat_map(list_files) {
         if file.ends_with(".rs") && !file.starts_with("tests/released/") {

@@ -1,0 +1,25 @@
+//! Virtual time and seeded randomness for the dependencies of a simulated node. See [`VIRTUAL`].
+//!
+//! A program that uses this crate has its own `clock_gettime`, `getrandom` and `syscall`. They do what those
+//! of the C library do, except while the simulator runs code of a node on the calling thread.
+
+use rumormill_node::node::Ambient;
+
+#[cfg_attr(
+    all(target_os = "linux", target_env = "gnu", target_arch = "x86_64", not(target_feature = "crt-static")),
+    path = "linux/scope.rs"
+)]
+mod scope;
+
+/// The value for [`Node::AMBIENT`](rumormill_node::node::Node::AMBIENT).
+///
+/// In a simulation, the node's code then sees:
+///
+/// | source | value |
+/// |---|---|
+/// | `Instant` | `ctx.monotonic_now()`, which never goes back |
+/// | `SystemTime` | `ctx.now()`, counted from 1 January 2026 |
+/// | `getrandom`, the thread's generator of `rand`, the order of std's `HashMap` | numbers from the seed of the run and the current input |
+///
+/// It works on x86-64 Linux with a dynamically linked glibc. Elsewhere it prints a warning, and does nothing.
+pub const VIRTUAL: Ambient = Ambient::new(scope::enter, scope::leave);

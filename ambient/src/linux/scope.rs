@@ -1,0 +1,130 @@
+//! Switches a thread between real and virtual values.
+//!
+//! Generators that a thread keeps are seeded anew at each switch. So what a handler draws depends neither on
+//! the thread nor on anything that ran on it before, such as an observer or another run.
+
+use std::cell::Cell;
+
+use rumormill_node::node::AmbientValues;
+
+mod hash_keys;
+mod libc_functions;
+mod thread_rngs;
+
+use hash_keys::HashKeys;
+
+/// What the functions of the C library return on a thread.
+#[derive(Clone, Copy)]
+enum Source {
+    Real,
+    Virtual(AmbientValues),
+    /// `getrandom` returns the next secret seed, with which a generator becomes unpredictable again.
+    Secret,
+}
+
+/// What a thread has prepared at its first scope.
+#[derive(Clone, Copy)]
+struct Prepared {
+    hash_keys: HashKeys,
+    real_keys: [u64; 2],
+    /// Real random words. The first one counts up, because a system call for each handler would take longer
+    /// than the handler. ChaCha gives independent streams for keys that differ in any bit.
+    secret: [u64; 4],
+}
+
+// These have no destructors, so the C library's functions can read them at any time.
+thread_local! {
+    static SOURCE: Cell<Source> = const { Cell::new(Source::Real) };
+    static PREPARED: Cell<Option<Prepared>> = const { Cell::new(None) };
+    /// The number of open scopes. A simulation inside of a handler keeps the values of that handler.
+    static DEPTH: Cell<u32> = const { Cell::new(0) };
+}
+
+pub(crate) fn enter(values: AmbientValues) {
+    if DEPTH.replace(DEPTH.get() + 1) > 0 {
+        return;
+    }
+    let mut prepared = PREPARED.get().unwrap_or_else(prepare);
+    let mut seed = values.seed;
+    prepared.real_keys = prepared.hash_keys.replace([next_word(&mut seed), next_word(&mut seed)]);
+    PREPARED.set(Some(prepared));
+
+    SOURCE.set(Source::Virtual(values_with_seed(values, seed)));
+    thread_rngs::reseed();
+}
+
+pub(crate) fn leave() {
+    if DEPTH.replace(DEPTH.get() - 1) > 1 {
+        return;
+    }
+    let prepared = PREPARED.get().expect("a scope has begun");
+    prepared.hash_keys.replace(prepared.real_keys);
+
+    SOURCE.set(Source::Secret);
+    thread_rngs::reseed();
+    SOURCE.set(Source::Real);
+}
+
+/// Does what a thread does only once, so that its first handler draws like all others.
+#[cold]
+fn prepare() -> Prepared {
+    libc_functions::find_real_clock();
+    thread_rngs::reseed();
+    let secret = [(); 4].map(|()| libc_functions::draw_real_word());
+    Prepared { hash_keys: HashKeys::find(), real_keys: [0; 2], secret }
+}
+
+fn values_with_seed(mut values: AmbientValues, seed: u64) -> AmbientValues {
+    values.seed = seed;
+    values
+}
+
+/// Returns the values of the handler that is running on this thread, if any.
+fn virtual_values() -> Option<AmbientValues> {
+    match SOURCE.get() {
+        Source::Virtual(values) => Some(values),
+        Source::Real | Source::Secret => None,
+    }
+}
+
+/// Returns whether the random bytes of this thread come from [`fill`], and not from the kernel.
+fn has_own_bytes() -> bool {
+    !matches!(SOURCE.get(), Source::Real)
+}
+
+/// Fills a buffer with the next random bytes of the scope.
+fn fill(bytes: &mut [u8]) {
+    match SOURCE.get() {
+        Source::Virtual(values) => {
+            let mut seed = values.seed;
+            fill_with_words(bytes, || next_word(&mut seed));
+            SOURCE.set(Source::Virtual(values_with_seed(values, seed)));
+        }
+        Source::Secret => {
+            let mut prepared = PREPARED.get().expect("a scope has begun");
+            prepared.secret[0] = prepared.secret[0].wrapping_add(1);
+            PREPARED.set(Some(prepared));
+            let mut words = prepared.secret.into_iter();
+            fill_with_words(bytes, || words.next().unwrap_or_else(libc_functions::draw_real_word));
+        }
+        Source::Real => fill_with_words(bytes, libc_functions::draw_real_word),
+    }
+}
+
+fn fill_with_words(bytes: &mut [u8], mut draw: impl FnMut() -> u64) {
+    let (words, rest) = bytes.as_chunks_mut::<8>();
+    for word in words {
+        *word = draw().to_le_bytes();
+    }
+    if !rest.is_empty() {
+        rest.copy_from_slice(&draw().to_le_bytes()[..rest.len()]);
+    }
+}
+
+/// Returns the next number of SplitMix64.
+fn next_word(state: &mut u64) -> u64 {
+    *state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
+    let word = (*state ^ (*state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+    let word = (word ^ (word >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
+    word ^ (word >> 31)
+}

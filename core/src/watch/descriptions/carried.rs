@@ -1,0 +1,203 @@
+//! What the wrappers of `library` carry: the content of a frame, and the text of a packet or an `Opaque`.
+//!
+//! This module reads JSON bodies, so it serves stored traces, too.
+
+use std::borrow::Cow;
+
+use super::Fields;
+use crate::base::text::printable;
+
+/// A longer list is shown by its ends.
+const MAX_LIST_ITEMS: usize = 6;
+const MAX_DEPTH: usize = 8;
+
+/// A payload in the words of its sender. It is safe to print.
+pub(crate) struct CarriedText {
+    pub(crate) head: String,
+    /// The fields, each with its name, such as "term 3".
+    pub(crate) fields: Vec<String>,
+}
+
+/// Returns the body of what a frame of a connection carries. Other frames lose only their ids, and all other
+/// bodies stay as they are.
+pub(crate) fn strip_frame(body: &str) -> Cow<'_, str> {
+    let stripped = body.contains("\"ends\"").then(|| read_frame(body)).flatten();
+    stripped.map_or(Cow::Borrowed(body), Cow::Owned)
+}
+
+fn read_frame(body: &str) -> Option<String> {
+    let mut frame: Fields<'_> = serde_json::from_str(body).ok()?;
+    let ends: Fields<'_> = serde_json::from_str(frame.shift_remove("ends")?.get()).ok()?;
+    if !ends.keys().eq(["sender", "receiver"]) {
+        return None;
+    }
+    match frame.get("content") {
+        Some(content) => Some(flatten_variant(content.get()).unwrap_or_else(|| content.get().to_owned())),
+        None => serde_json::to_string(&frame).ok(),
+    }
+}
+
+/// Turns `{"tell": {"value": 1}}` into `{"type": "tell", "value": 1}`.
+fn flatten_variant(json: &str) -> Option<String> {
+    let variant: Fields<'_> = serde_json::from_str(json).ok()?;
+    let (name, content) = variant.first().filter(|_| variant.len() == 1)?;
+    let name = serde_json::value::to_raw_value(name).ok()?;
+    let mut fields = Fields::from_iter([("type".to_owned(), &*name)]);
+    fields.extend(serde_json::from_str::<Fields<'_>>(content.get()).ok()?);
+    serde_json::to_string(&fields).ok()
+}
+
+/// Returns the text of an `Opaque`, or of a `Packet` that has one.
+pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
+    let string = |key: &str| serde_json::from_str::<String>(fields.get(key)?.get()).ok();
+    if let Some(debug) = string("rust_debug") {
+        let debug = printable(&debug);
+        return Some(match Group::parse(&debug) {
+            Some(group) => CarriedText { head: group.name.to_owned(), fields: group.to_texts(0) },
+            None => CarriedText { head: debug, fields: Vec::new() },
+        });
+    }
+
+    let is_packet = fields.contains_key("bytes") && string("type")? == "packet";
+    let text = string("text").filter(|_| is_packet)?;
+    let values = fields.get("values").map(|values| values.get()).filter(|values| *values != "[]");
+    let values = values.map(|values| format!("values {}", shorten(&printable(values), "", 0)));
+    Some(CarriedText { head: printable(&text), fields: Vec::from_iter(values) })
+}
+
+/// A `Debug` text of the form `Name { a: 1 }`, `Name(1, 2)` or `[1, 2]`.
+struct Group<'a> {
+    name: &'a str,
+    brackets: [char; 2],
+    items: Vec<&'a str>,
+}
+
+impl<'a> Group<'a> {
+    fn parse(text: &'a str) -> Option<Group<'a>> {
+        let (name, rest) = split_name(text);
+        let rest = rest.trim();
+        let brackets =
+            [['{', '}'], ['(', ')'], ['[', ']']].into_iter().find(|[open, _]| rest.starts_with(*open))?;
+        let items = split_items(rest[1..].strip_suffix(brackets[1])?)?;
+        Some(Group { name, brackets, items })
+    }
+
+    /// Returns the items without the fields that are `None`.
+    fn to_texts(&self, depth: usize) -> Vec<String> {
+        let to_text = |item: &&str| {
+            let (key, rest) = split_name(item);
+            match rest.strip_prefix(": ").filter(|_| key.starts_with(char::is_alphabetic)) {
+                Some("None") => None,
+                Some(value) => Some(format!("{key} {}", shorten(value, key, depth + 1))),
+                None => Some(shorten(item, "", depth + 1)),
+            }
+        };
+        match self.items.as_slice() {
+            [first, .., before_last, last]
+                if self.brackets[0] == '[' && self.items.len() > MAX_LIST_ITEMS =>
+            {
+                let others = format!("{} more", self.items.len() - 3);
+                [*first, &others, before_last, last].iter().filter_map(to_text).collect()
+            }
+            items => items.iter().filter_map(to_text).collect(),
+        }
+    }
+}
+
+/// Returns the value of a field without the names that only repeat the field's, as in `term: Term(7)`.
+fn shorten(value: &str, key: &str, depth: usize) -> String {
+    let Some(group) = Group::parse(value).filter(|_| depth < MAX_DEPTH) else { return value.to_owned() };
+    if let ("Some", [content]) = (group.name, group.items.as_slice()) {
+        return shorten(content, key, depth + 1);
+    }
+
+    let last_word = key.rsplit('_').next().unwrap_or_default();
+    let is_repeated = !last_word.is_empty() && group.name.to_lowercase().ends_with(last_word);
+    let [open, close] = group.brackets;
+    let content = group.to_texts(depth).join(", ");
+    if !is_repeated {
+        format!("{}{open}{content}{close}", group.name)
+    } else if open == '(' && group.items.len() == 1 {
+        content
+    } else {
+        format!("{open}{content}{close}")
+    }
+}
+
+fn split_name(text: &str) -> (&str, &str) {
+    text.split_at(text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len()))
+}
+
+/// Splits a text at the commas outside of brackets and strings. Returns `None` if those do not match.
+fn split_items(text: &str) -> Option<Vec<&str>> {
+    let mut items = Vec::new();
+    let mut start = 0;
+    let mut depth = 0_usize;
+    let mut is_in_string = false;
+    let mut characters = text.char_indices();
+    while let Some((index, character)) = characters.next() {
+        match character {
+            '\\' => _ = characters.next(),
+            '"' => is_in_string = !is_in_string,
+            _ if is_in_string => {}
+            '{' | '(' | '[' => depth += 1,
+            '}' | ')' | ']' => depth = depth.checked_sub(1)?,
+            ',' if depth == 0 => {
+                items.push(text[start..index].trim());
+                start = index + 1;
+            }
+            _ => {}
+        }
+    }
+    items.push(text[start..].trim());
+    items.retain(|item| !item.is_empty());
+    (depth == 0 && !is_in_string).then_some(items)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fmt;
+
+    use serde_json::json;
+
+    use crate::library::{Frame, Opaque, Packet};
+    use crate::watch::descriptions::describe_payload;
+
+    #[derive(Clone)]
+    struct Verbatim(&'static str);
+
+    impl fmt::Debug for Verbatim {
+        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str(self.0)
+        }
+    }
+
+    #[test]
+    fn a_debug_text_loses_only_what_says_nothing() {
+        for (debug, shown) in [
+            ("Stop", "Stop"),
+            (
+                "Vote { term: Term(7), last_position: LogPosition { index: 6 } }",
+                "Vote term 7, last_position {index 6}",
+            ),
+            ("Paxos(Message { msg: Accept { n: Some(2), stop: None } })", "Paxos Message{msg Accept{n 2}}"),
+            ("Data { bytes: [1, 2, 3, 4, 5, 6, 7, 8] }", "Data bytes [1, 5 more, 7, 8]"),
+            (r#"Say { text: "a, \"b\": (", to: None }"#, r#"Say text "a, \"b\": (""#),
+            ("Odd(1) and (2)", "Odd(1) and (2)"),
+        ] {
+            assert_eq!(describe_payload(&Opaque(Verbatim(debug)), 80), shown);
+        }
+    }
+
+    #[test]
+    fn a_frame_is_described_by_what_it_carries() {
+        let ends = json!({ "sender": 81_234_567, "receiver": 99_876_543 });
+        let describe = |frame| describe_payload(&serde_json::from_value::<Frame<Packet>>(frame).unwrap(), 80);
+        let content = Packet::new([7; 80]).with_text("AcceptSync from index 7").with_values([4.into()]);
+        let content: serde_json::Value = serde_json::to_string(&content).unwrap().parse().unwrap();
+
+        let data = json!({ "data": { "ends": ends, "number": 0, "content": content } });
+        assert_eq!(describe(data), "AcceptSync from index 7 values [4]");
+        assert_eq!(describe(json!({ "ack": { "ends": ends, "received": 3 } })), "ack 3");
+    }
+}
