@@ -79,6 +79,7 @@ fn slow_nodes_pass_with_a_warning() {
 fn a_failure_names_the_limit_that_decided_it() {
     for (summary, limit) in [
         (run::<false>(1, 17, "5s"), "Nodes had `settle` (5 s)"),
+        (run::<false>(1, 60, "30s"), "Nodes had `settle` (30 s)"),
         (run::<false>(1, 200, "10s"), "Nodes had `settle` (10 s) and another 120 s"),
         (run::<true>(1, 200, "10s"), "Nodes had `settle` (10 s) and another 120 s"),
         (run::<false>(100, 17, "10s"), "and another 600 s, and were still changing"),

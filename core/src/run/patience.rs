@@ -23,9 +23,12 @@ const MIN_RETRY_PAUSE: Span = Span::from_secs(2);
 const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
 
 /// Returns the time to settle if the user has evidently chosen it.
-/// A scenario does not say where its `settle` comes from, but a hunt never shortens the default.
+/// A scenario does not say where its `settle` comes from, but a hunt never shortens the default, and
+/// lengthens it only for programs.
 pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
-    (scenario.settle < DEFAULT_SETTLE).then_some(scenario.settle)
+    let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
+    let is_chosen = scenario.settle < DEFAULT_SETTLE || (scenario.settle > DEFAULT_SETTLE && !is_of_programs);
+    is_chosen.then_some(scenario.settle)
 }
 
 /// Returns whether more time may remove a problem of a judge.

@@ -6,7 +6,9 @@ use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::Planner;
 use crate::campaign::plan::series::{causes_restarts, draw_faults, draw_series, list_lasting, take_in_turn};
 use crate::campaign::plan::{Basis, PlannedRun};
+use crate::campaign::settings::NodeKind;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::deployment::DEFAULT_SETTLE;
 use crate::run::Protocol;
 use crate::sim::fault::{Fault, NemesisKind};
 
@@ -15,7 +17,9 @@ pub(in crate::campaign) const NAME: &str = "swarm";
 /// The number of consecutive swarms that together have every kind.
 const SWARMS_PER_DEAL: u64 = 3;
 
-struct Swarm;
+struct Swarm {
+    nodes: NodeKind,
+}
 
 pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     require(!planner.basis.kinds.is_empty(), Refusal::System("long outages are the only kind"))?;
@@ -23,7 +27,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let is_only_strategy = named.contains(&NemesisKind::Swarm) && !named.contains(&NemesisKind::Reactive);
     require(!is_only_strategy, Refusal::System("each run is a swarm of the nemesis"))?;
     planner.require_open_faults()?;
-    Ok(Box::new(Swarm))
+    Ok(Box::new(Swarm { nodes: planner.given.nodes }))
 }
 
 impl Strategy for Swarm {
@@ -43,7 +47,10 @@ impl Strategy for Swarm {
         {
             (_, load_end) = last.period(load_end);
             // Other runs have the last quarter of the load to recover, so this one settles longer.
-            run.scenario.settle = run.scenario.settle + load_end.since(run.to_time(75));
+            // With the default, nodes in Rust get more time if they need it, unlike with any other value.
+            if !matches!(self.nodes, NodeKind::Rust) || run.scenario.settle != DEFAULT_SETTLE {
+                run.scenario.settle = run.scenario.settle + load_end.since(run.to_time(75));
+            }
             faults.push(last);
         }
         if has_restarts(turn.number) {

@@ -166,7 +166,7 @@ fn a_third_column_that_cannot_be_a_latency_is_ignored() {
 
 #[test]
 fn a_failure_names_the_column_that_was_taken_for_the_latency() {
-    let workspace = workspace("source,target,weight\n0,1,90000\n1,2,70000\n");
+    let workspace = workspace("source,target,weight\n0,1,900000\n1,2,700000\n");
     let failure = workspace.run(["run", "s.json"]);
     let choice = r#"{ "file": "graph", "latency": null }"#;
     assert!(failure.code == 1 && failure.contains("`weight` is read as the one-way latency"), "{failure:?}");

@@ -75,7 +75,8 @@ fn the_fastest_failure_detector_that_passes_is_chosen() {
 
           choose   timeout 12s
           confirm  rumormill sweep members.json --seeds 0..300 --set protocol.heartbeat.timeout=12s
-          failure  seed 0 with timeout 2s: n1 does not list n0, n2, although it can reach them
+          failure  seed 0 with timeout 2s: n1 does not list n0, n2, although it can reach them. Nodes had
+                   `settle` (30 s)
           rerun    rumormill run failures/members-seed-0.json
     "#]]
     .assert_eq(&shown(&workspace, command));

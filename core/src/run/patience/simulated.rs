@@ -114,7 +114,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
                 let needed = format_span(late.ended.since(late.storm_end));
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
                 let text = format!(
-                    "the nodes were right only {needed} after the faults; to demand that sooner, set `settle` below 10 s"
+                    "the nodes were right only {needed} after the faults; to demand that sooner, set `settle`"
                 );
                 add_warnings(summary, [(text, WarningKind::of(&"late"))]);
             }
