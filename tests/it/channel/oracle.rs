@@ -46,7 +46,8 @@ fn draw_events(rng: &mut Stream) -> Events {
     }
     for (event, rarity) in [(Event::Disconnected, 3), (Event::Connected, 2), (Event::Corrupted, 30)] {
         if rng.below(rarity) == 0 {
-            events.push((Time::from_nanos(100 * rng.below(7) + 50 + rarity), NodeId(1), event));
+            let node = if event == Event::Corrupted { NodeId(1) } else { NodeId(rng.below(2) as u32) };
+            events.push((Time::from_nanos(100 * rng.below(7) + 50 + rarity), node, event));
         }
     }
     events.sort_by_key(|(at, ..)| *at);
@@ -56,9 +57,11 @@ fn draw_events(rng: &mut Stream) -> Events {
 fn apply_rules(config: &Config, history: &[Sending], events: &Events) -> Verdict {
     // A connection is identified by the number of earlier disconnections.
     let connection_at = |time: Time| {
-        let mut earlier = events.iter().filter(|event| event.0 < time).map(|event| event.2);
-        let last = earlier.clone().rfind(|event| matches!(event, Event::Connected | Event::Disconnected));
-        (last != Some(Event::Disconnected)).then(|| earlier.any(|event| event == Event::Disconnected))
+        let earlier = || events.iter().filter(|event| event.0 < time);
+        let Some(end) = earlier().find(|event| event.2 == Event::Disconnected) else { return Some(false) };
+        earlier()
+            .any(|&(at, node, event)| event == Event::Connected && node == end.1 && at > end.0)
+            .then_some(true)
     };
     let list_arrivals = |entry: &Sending| {
         let Request::Send { message } = entry.request;

@@ -1,7 +1,7 @@
 //! Splits a run into flows, and checks each. A flow is one direction of one connection.
 //! What is sent or received while there is no connection belongs to no flow, and is not checked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Config, Event, Events, Sending, message_of};
 use crate::base::id::NodeId;
@@ -26,18 +26,23 @@ impl Connection {
 
 pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec<Connection> {
     let is_change = |event: &Event| matches!(event, Event::Connected | Event::Disconnected);
-    let mut changes = Vec::from_iter(
-        events.iter().map(|(at, _, event)| (*at, *event)).filter(|(_, event)| is_change(event)),
+    let mut changes = Vec::from_iter(events.iter().copied().filter(|(.., event)| is_change(event)));
+    changes.extend(
+        context.crashes.iter().chain(context.wipes).map(|(node, at)| (*at, *node, Event::Disconnected)),
     );
-    changes.extend(context.crashes.iter().chain(context.wipes).map(|(_, at)| (*at, Event::Disconnected)));
-    changes.cold_sort_by_key(|(at, _)| *at);
+    changes.cold_sort_by_key(|(at, ..)| *at);
 
     let mut connections = Vec::new();
     let mut open = Some(Connection { start: None, end: None });
-    for (at, change) in changes {
+    let mut disconnected = BTreeSet::new();
+    for (at, node, change) in changes {
         if change == Event::Connected {
-            open.get_or_insert(Connection { start: Some(at), end: None });
+            disconnected.remove(&node);
+            if disconnected.is_empty() {
+                open.get_or_insert(Connection { start: Some(at), end: None });
+            }
         } else {
+            disconnected.insert(node);
             connections.extend(open.take().map(|connection| Connection { end: Some(at), ..connection }));
         }
     }
