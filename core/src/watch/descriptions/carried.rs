@@ -53,7 +53,7 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
     if let Some(debug) = string("rust_debug") {
         let debug = printable(&debug);
         return Some(match Group::parse(&debug) {
-            Some(group) => CarriedText { head: group.name.to_owned(), fields: group.to_texts(0) },
+            Some(group) => group.to_carried_text(),
             None => CarriedText { head: debug, fields: Vec::new() },
         });
     }
@@ -80,6 +80,21 @@ impl<'a> Group<'a> {
             [['{', '}'], ['(', ')'], ['[', ']']].into_iter().find(|[open, _]| rest.starts_with(*open))?;
         let items = split_items(rest[1..].strip_suffix(brackets[1])?)?;
         Some(Group { name, brackets, items })
+    }
+
+    /// In a tuple, the first item names the message, and the others follow its fields unless they are empty.
+    fn to_carried_text(&self) -> CarriedText {
+        let is_tuple = self.name.is_empty() && self.brackets[0] == '(';
+        let Some((first, others)) = self.items.split_first().filter(|_| is_tuple) else {
+            return CarriedText { head: self.name.to_owned(), fields: self.to_texts(0) };
+        };
+        let mut text = match Group::parse(first).filter(|group| !group.name.is_empty()) {
+            Some(group) => group.to_carried_text(),
+            None => CarriedText { head: shorten(first, "", 1), fields: Vec::new() },
+        };
+        let others = others.iter().filter(|item| !["{}", "[]", "None"].contains(item));
+        text.fields.extend(others.map(|item| shorten(item, "", 1)));
+        text
     }
 
     /// Returns the items without the fields that are `None`.
@@ -183,6 +198,8 @@ mod tests {
             ("Paxos(Message { msg: Accept { n: Some(2), stop: None } })", "Paxos Message{msg Accept{n 2}}"),
             ("Data { bytes: [1, 2, 3, 4, 5, 6, 7, 8] }", "Data bytes [1, 5 more, 7, 8]"),
             (r#"Say { text: "a, \"b\": (", to: None }"#, r#"Say text "a, \"b\": (""#),
+            ("(Vote { term: 7 }, {}, [4])", "Vote term 7, [4]"),
+            ("(Append, to: 2 term: 1)", "Append to: 2 term: 1"),
             ("Odd(1) and (2)", "Odd(1) and (2)"),
         ] {
             assert_eq!(describe_payload(&Opaque(Verbatim(debug)), 80), shown);
