@@ -27,14 +27,18 @@ fn the_nodes_around_libraries_pass_their_tests() {
     run_checked(cargo.env("RUSTFLAGS", "-D warnings"));
 }
 
-/// The lints of the main workspace do not reach it.
+/// The lints of the main workspace do not reach these packages.
 #[test]
-fn the_ambient_package_is_formatted_and_has_no_lints() {
+fn the_ambient_package_and_its_examples_are_formatted_and_have_no_lints() {
     if skip_without(&["cargo"]) {
         return;
     }
-    let manifest = ["--manifest-path", "ambient/Cargo.toml"];
-    run_checked(cargo_in(&root()).args(["fmt", "--check"]).args(manifest));
-    let options = ["--locked", "--target-dir", "target/ambient", "--", "-D", "warnings"];
-    run_checked(cargo_in(&root()).arg("clippy").args(manifest).args(options));
+    for packages in [
+        "--manifest-path ambient/Cargo.toml",
+        "--manifest-path examples/libraries/Cargo.toml -p lease -p raftbare-node",
+    ] {
+        let options = "--all-targets --locked --target-dir target/ambient -- -D warnings";
+        run_checked(cargo_in(&root()).args(["fmt", "--check"]).args(packages.split(' ')));
+        run_checked(cargo_in(&root()).arg("clippy").args(packages.split(' ')).args(options.split(' ')));
+    }
 }
