@@ -1,4 +1,4 @@
-//! What a saved failure names, but its protocol no longer has: settings and rare paths.
+//! Finds the settings and rare paths of a saved failure that its protocol does not have.
 //! A pass of such a file says nothing about its bug.
 
 use serde_json::{Value as Json, json};
@@ -11,12 +11,15 @@ use crate::scenario::{Choice, Scenario};
 
 /// Returns a rare path that the scenario switches on, and about which no node has asked in its run.
 pub fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<String> {
+    if scenario.program.is_some() {
+        return None;
+    }
     let mut listed = scenario.protocol.list_rare_paths();
     listed.retain(|_, chance| *chance != Chance::NEVER);
     for path in rare_path_uses(summary) {
         listed.remove(path.name);
     }
-    listed.into_keys().next().filter(|_| scenario.program.is_none())
+    listed.into_keys().next()
 }
 
 /// Returns a setting in the document that the protocol rejects as unknown, or ignores.

@@ -125,7 +125,7 @@ impl Retries {
         }
 
         let pause = Span::from_nanos(3 * self.waited().as_nanos()).clamp(MIN_RETRY_PAUSE, MAX_RETRY_PAUSE);
-        // An answer that changes is asked for ever less often, since a long listing costs real time.
+        // The pauses grow even if the answer keeps changing, because a long listing costs real time.
         let has_changed = self.changed_at > self.first_at;
         let latest = if has_changed { deadline } else { self.first_at + self.quiet_time };
         Some((self.last_at + pause).min(latest))

@@ -182,7 +182,8 @@ pub(super) fn type_in_code<N: Node>() -> String {
         std::any::type_name::<N>().split_inclusive(|c: char| !c.is_alphanumeric() && !"_:".contains(c))
     {
         let name = part.rsplit("::").next().unwrap_or(part);
-        code += &match part.split_once("::").filter(|_| N::LIST_ROLES.is_some()) {
+        let root_and_path = if N::LIST_ROLES.is_some() { part.split_once("::") } else { None };
+        code += &match root_and_path {
             Some(("rumormill_node", _)) if name == "Roles<" => format!("rumormill::node::{name}"),
             // These crates define their types in private modules.
             None | Some(("rumormill_node" | "rumormill_core" | "std" | "core" | "alloc", _)) => {

@@ -223,7 +223,8 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
         writers: &[NodeId],
         is_first: bool,
     ) -> Result<(), Box<Recovery>> {
-        let plan = N::Workload::recovery_plan(self.load, self.sim.history()).filter(|_| !writers.is_empty());
+        let plan =
+            if writers.is_empty() { None } else { N::Workload::recovery_plan(self.load, self.sim.history()) };
         let write = plan.and_then(|plan| Some(plan.write?(0)));
         let read = Self::repeatable_read();
         let readers = Vec::from_iter(self.find_final_answers().into_keys());
@@ -253,7 +254,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
 
     /// Returns the final request, unless it needs the state of a client.
     fn repeatable_read() -> Option<RequestOf<N>> {
-        N::Workload::final_request().filter(|_| N::Workload::memory().is_none())
+        if N::Workload::memory().is_some() { None } else { N::Workload::final_request() }
     }
 
     /// Returns for each node the position of its latest final read that has an answer, or else of its first.

@@ -40,7 +40,10 @@ fn read_frame(body: &str) -> Option<String> {
 /// Turns `{"tell": {"value": 1}}` into `{"type": "tell", "value": 1}`.
 fn flatten_variant(json: &str) -> Option<String> {
     let variant: Fields<'_> = serde_json::from_str(json).ok()?;
-    let (name, content) = variant.first().filter(|_| variant.len() == 1)?;
+    if variant.len() != 1 {
+        return None;
+    }
+    let (name, content) = variant.first()?;
     let name = serde_json::value::to_raw_value(name).ok()?;
     let mut fields = Fields::from_iter([("type".to_owned(), &*name)]);
     fields.extend(serde_json::from_str::<Fields<'_>>(content.get()).ok()?);
@@ -58,8 +61,10 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
         });
     }
 
-    let is_packet = fields.contains_key("bytes") && string("type")? == "packet";
-    let text = string("text").filter(|_| is_packet)?;
+    if !fields.contains_key("bytes") || string("type")? != "packet" {
+        return None;
+    }
+    let text = string("text")?;
     let values = fields.get("values").map(|values| values.get()).filter(|values| *values != "[]");
     let values = values.map(|values| format!("values {}", shorten(&printable(values), "", 0)));
     Some(CarriedText { head: printable(&text), fields: Vec::from_iter(values) })
@@ -85,14 +90,16 @@ impl<'a> Group<'a> {
     /// In a tuple, the first item names the message, and the others follow its fields unless they are empty.
     fn to_carried_text(&self) -> CarriedText {
         let is_tuple = self.name.is_empty() && self.brackets[0] == '(';
-        let Some((first, others)) = self.items.split_first().filter(|_| is_tuple) else {
+        if !is_tuple || self.items.is_empty() {
             return CarriedText { head: self.name.to_owned(), fields: self.to_texts(0) };
-        };
+        }
+
+        let first = self.items[0];
         let mut text = match Group::parse(first).filter(|group| !group.name.is_empty()) {
             Some(group) => group.to_carried_text(),
             None => CarriedText { head: shorten(first, "", 1), fields: Vec::new() },
         };
-        let others = others.iter().filter(|item| !["{}", "[]", "None"].contains(item));
+        let others = self.items[1..].iter().filter(|item| !["{}", "[]", "None"].contains(item));
         text.fields.extend(others.map(|item| shorten(item, "", 1)));
         text
     }
@@ -101,7 +108,8 @@ impl<'a> Group<'a> {
     fn to_texts(&self, depth: usize) -> Vec<String> {
         let to_text = |item: &&str| {
             let (key, rest) = split_name(item);
-            match rest.strip_prefix(": ").filter(|_| key.starts_with(char::is_alphabetic)) {
+            let value = if key.starts_with(char::is_alphabetic) { rest.strip_prefix(": ") } else { None };
+            match value {
                 Some("None") => None,
                 Some(value) => Some(format!("{key} {}", shorten(value, key, depth + 1))),
                 None => Some(shorten(item, "", depth + 1)),
