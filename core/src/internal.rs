@@ -32,7 +32,7 @@ pub use crate::run::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };
 pub use crate::run::lookahead::{Lookahead, with_lookahead};
-pub use crate::run::neighbours::add_neighbours;
+pub use crate::run::neighbours::{add_neighbours, run_with_timeline};
 pub use crate::run::outdated::{find_unasked_path, find_unknown_setting};
 pub use crate::run::patience::{DEFAULT_PATIENCE, Retries, find_chosen_settle};
 pub use crate::run::recovery::{
@@ -96,7 +96,9 @@ pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::packets::{Arrival, DrawRows, NewPacketReader, PacketReader, PacketText, Passage};
 use crate::watch::recording::Recorder;
 pub use crate::watch::selection::analysis::MIN_HANG;
-pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Selection, Shape, Timeline};
+pub use crate::watch::selection::{
+    Arrow, Focus, Label, LaneState, LinkedStep, Mark, Row, Selection, Shape, Timeline,
+};
 pub use crate::watch::sequence_diagram::draw::symbol as mark_symbol;
 pub use crate::watch::sequence_diagram::fit::wrap as wrap_row;
 pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};

@@ -5,7 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, Timeline, add_neighbours, with_fired_faults,
+    ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, Timeline, add_neighbours, run_with_timeline,
+    with_fired_faults,
 };
 
 use crate::atomic_file::Draft;
@@ -198,8 +199,8 @@ pub(crate) fn record_events(
     summary: &Summary,
 ) -> Option<Timeline> {
     let mut timeline = new_focused_timeline(&Focus::new(summary.evidence(), &summary.problems));
-    (protocol.run(&with_fired_faults(scenario, summary), None, Some(&mut timeline)).digest == summary.digest)
-        .then_some(timeline)
+    let repetition = run_with_timeline(protocol, &with_fired_faults(scenario, summary), &mut timeline);
+    (repetition.digest == summary.digest).then_some(timeline)
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.

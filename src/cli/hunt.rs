@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::builder::Resettable;
-use rumormill_core::internal::IS_OPTIMISED;
+use rumormill_core::internal::{DiagramStyle, IS_OPTIMISED};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::NOT_DETERMINISTIC;
@@ -20,6 +20,7 @@ use super::progress::progress_output;
 use super::settings::{ScenarioArgs, load_settings};
 use super::tested_program::load_to_run;
 use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
+
 use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save::EarlyFolder;
@@ -51,7 +52,7 @@ const DEFAULT_DURATION: Duration = Duration::from_secs(300);
 /// No program is that quick, so less means one run.
 const MIN_HELD_DURATION: Duration = Duration::from_secs(1);
 
-/// Height of the diagram of the first failure, in lines.
+/// Height of the diagram of the first failure of programs, in lines.
 const DIAGRAM_LINES: usize = 22;
 
 /// About how many times as long as for its first result a hunt needs until every kind of fault has had its
@@ -281,7 +282,8 @@ fn run_hunt(
     let drawn =
         if args.json { None } else { first_failure.and_then(|failure| failure.into_run(subject, interrupt)) };
     let diagram = drawn.map_or_else(String::new, |(timeline, summary)| {
-        terminal.draw_diagram_without(&[], &timeline, &summary, DIAGRAM_LINES)
+        let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
+        terminal.draw_diagram_without(&[], &timeline, &summary, lines)
     });
     let cost = describe_cost(terminal, now() - started_at);
     print(

@@ -12,7 +12,7 @@ use super::moments::key_moments;
 use super::node_order::{Network, Shape, cluster_areas, partition_groups};
 use super::report_data::ReportData;
 use super::run::RunDescription;
-use super::tables::{add_activity, add_logs, add_states, body_columns, event_columns};
+use super::tables::{add_activity, add_logs, add_states, add_steps, body_columns, event_columns};
 use super::thinned::ThinnedRun;
 use super::words::describe_fault;
 use super::{RunView, page};
@@ -160,6 +160,7 @@ pub(super) fn page_data(
     add_logs(&mut columns, &logs, run.ended, unit);
     add_activity(&mut columns, select_activity(view.run, focus), run.ended, unit);
     add_states(&mut columns, view.run, unit);
+    add_steps(&mut columns, view.run, focus, unit);
     let (columns, packed_columns) = columns.pack();
     let (body_columns, packed_bodies) = body_columns(run).pack();
     let moments = key_moments(view, subject, periods);

@@ -36,6 +36,7 @@ pub(super) const RUN_SCRIPTS: &[&str] = &[
     include_str!("script/timeline.js"),
     include_str!("script/playback.js"),
     include_str!("script/details.js"),
+    include_str!("script/causes.js"),
     include_str!("script/value.js"),
     include_str!("script/input.js"),
     include_str!("script/address.js"),

@@ -88,6 +88,32 @@ pub(super) fn add_states(columns: &mut Columns, run: &Recording, unit: TimeUnit)
     }
 }
 
+/// Adds the tables `steps`, `causes` and `stepAnswers`, with the causes of the events around a time.
+/// The diagram of a system follows its calls instead.
+pub(super) fn add_steps(columns: &mut Columns, run: &Recording, around: Time, unit: TimeUnit) {
+    let steps = if run.timeline.has_clients() { Vec::new() } else { run.timeline.link_steps(around) };
+    if steps.is_empty() {
+        return;
+    }
+    columns.ascending("steps.at", steps.iter().map(|step| unit.time(step.at)));
+    columns.numbers("steps.node", steps.iter().map(|step| step.node.0));
+    columns.optional("steps.sender", steps.iter().map(|step| step.sender.map(|node| node.0.into())));
+    columns.lines("steps.text", &join_lines(steps.iter().map(|step| &*step.text), usize::MAX));
+
+    let links =
+        || (0_u64..).zip(&steps).flat_map(|(row, step)| step.causes.iter().map(move |link| (row, link)));
+    // In the instant of a guessed timer, a cause can have a later row.
+    let links = || links().filter(|(row, (cause, _))| (*cause as u64) < *row);
+    columns.ascending("causes.step", links().map(|(row, _)| row));
+    columns.numbers("causes.back", links().map(|(row, (cause, _))| row - *cause as u64));
+    columns.numbers("causes.length", links().map(|(_, (_, length))| *length));
+
+    let answers =
+        || (0_u64..).zip(&steps).flat_map(|(row, step)| step.answers.iter().map(move |number| (row, number)));
+    columns.ascending("stepAnswers.step", answers().map(|(row, _)| row));
+    columns.numbers("stepAnswers.number", answers().map(|(_, number)| *number as u64));
+}
+
 fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     let messages = || run.messages.iter();
     columns.ascending("messages.at", messages().map(|message| unit.time(message.at)));

@@ -172,6 +172,22 @@ pub(crate) fn one_instant(workspace: &Workspace, chrome: &mut Chrome) {
     assert!(!answer.contains("In response") && answer.contains("had just received"), "{answer}");
 }
 
+pub(crate) fn causes(workspace: &Workspace, chrome: &mut Chrome) {
+    let scenario = r#"{ "name": "chain", "nodes": 3, "topology": "line", "protocol": { "flood": { "retry": null } },
+        "network": { "latency": { "constant": "10ms" } }, "workload": { "broadcast": { "time_limit": "2s" } },
+        "operations": [{ "at": "1s", "node": "n0", "request": { "type": "broadcast", "message": 3 } }] }"#;
+    std::fs::write(workspace.file("chain.json"), scenario).unwrap();
+    workspace.rumormill("view chain.json");
+    open(workspace, chrome, "chain.html");
+    chrome.eval("jump({ message: 1 }), paint()");
+    let causes = text(chrome, "#causes");
+    let places = ["n0 request broadcast 3", "n0 → n1 tell", "n1 → n2 tell"].map(|row| causes.find(row));
+    assert!(places[0].is_some() && places.is_sorted() && causes.contains("gains 3"), "{causes}");
+
+    chrome.eval("[...document.querySelectorAll('#causes button')].find((link) => link.textContent.includes('n0 → n1')).click()");
+    assert_eq!(chrome.eval("view.message"), 0);
+}
+
 pub(crate) fn system(workspace: &Workspace, chrome: &mut Chrome) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/tiers");
     workspace.rumormill(&format!(

@@ -65,6 +65,7 @@ fn main() {
         ("failure: the node that sent the answer is named", failures::forwarded),
         ("failure: the page of a system is built around its diagram", failures::system),
         ("within one instant, an answer is not the cause of its request", failures::one_instant),
+        ("a message is shown with its causes, which are links", failures::causes),
         ("a lost value is shown with the hop that failed", lost),
         ("one value, thousands of values, regions, thousands of nodes", sizes),
         ("requests, members and programs in other languages", workloads),

@@ -29,7 +29,7 @@ pub enum Extent {
 }
 
 impl Extent {
-    fn limit(self, short: usize) -> usize {
+    pub(crate) fn limit(self, short: usize) -> usize {
         match self {
             Extent::Short => short,
             Extent::Whole => usize::MAX,
@@ -40,11 +40,11 @@ impl Extent {
 /// One place at which two values differ.
 pub(crate) struct Difference<'a> {
     /// The way to the place, such as `log[2].term`. Empty for the whole value.
-    path: String,
-    kind: Kind<'a>,
+    pub(crate) path: String,
+    pub(crate) kind: DifferenceKind<'a>,
 }
 
-enum Kind<'a> {
+pub(crate) enum DifferenceKind<'a> {
     /// What each side has there, if anything.
     Values(Option<&'a Json>, Option<&'a Json>),
     /// The elements that only the first list has, and those that only the second has.
@@ -111,7 +111,7 @@ fn compare<'a>(
         (Some(Json::Array(first)), Some(Json::Array(second))) if !are_tuples(first, second) => {
             compare_lists(first, second, path, found)
         }
-        _ => found.push(Difference { path, kind: Kind::Values(first, second) }),
+        _ => found.push(Difference { path, kind: DifferenceKind::Values(first, second) }),
     }
 }
 
@@ -129,13 +129,16 @@ fn compare_lists<'a>(first: &'a [Json], second: &'a [Json], path: String, found:
     let changed_count = first.iter().zip(second).filter(|(a, b)| a != b).count();
 
     if only_first.is_empty() && only_second.is_empty() {
-        found.push(Difference { path, kind: Kind::Order(start, [&first[start..], &second[start..]]) });
+        found.push(Difference {
+            path,
+            kind: DifferenceKind::Order(start, [&first[start..], &second[start..]]),
+        });
     } else if first.len() == second.len() && changed_count == only_first.len() {
         for index in start..first.len() {
             compare(first.get(index), second.get(index), format!("{path}[{index}]"), found);
         }
     } else {
-        found.push(Difference { path, kind: Kind::Elements(only_first, only_second) });
+        found.push(Difference { path, kind: DifferenceKind::Elements(only_first, only_second) });
     }
 }
 
@@ -160,9 +163,9 @@ impl Difference<'_> {
     /// Another order counts as none, because correct replicas of a set often differ in that.
     pub(crate) fn size(&self) -> usize {
         match &self.kind {
-            Kind::Values(..) => 1,
-            Kind::Elements(first, second) => first.len() + second.len(),
-            Kind::Order(..) => 0,
+            DifferenceKind::Values(..) => 1,
+            DifferenceKind::Elements(first, second) => first.len() + second.len(),
+            DifferenceKind::Order(..) => 0,
         }
     }
 
@@ -174,8 +177,8 @@ impl Difference<'_> {
         extent: Extent,
     ) -> String {
         let text = match &self.kind {
-            Kind::Values(first, second) => describe_values(show_both(*first, *second, extent)),
-            Kind::Elements(first, second) => {
+            DifferenceKind::Values(first, second) => describe_values(show_both(*first, *second, extent)),
+            DifferenceKind::Elements(first, second) => {
                 let sides =
                     labels.into_iter().zip([first, second]).filter(|(_, elements)| !elements.is_empty());
                 let parts: Vec<String> = sides
@@ -183,7 +186,7 @@ impl Difference<'_> {
                     .collect();
                 parts.join("; ")
             }
-            Kind::Order(index, rests) => {
+            DifferenceKind::Order(index, rests) => {
                 let text = format!("the same elements, in another order from index {index} on");
                 let show_rest = |rest: &[Json]| format!("[{}]", show_elements(&Vec::from_iter(rest), extent));
                 match extent {

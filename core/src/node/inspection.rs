@@ -1,30 +1,124 @@
-//! Takes the state that a node [offers](Node::inspect_state), in a form that does not depend on the node's
-//! type.
+//! Looks at a node whose handler has returned: its state, and what the handler has sent. The results do not
+//! depend on the node's type, and nothing is computed until an observer asks for it.
 
 use std::any::TypeId;
+use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
+use rumormill_node::internal::AmbientScope;
 use serde_json::Value as Json;
 
-use super::Node;
+use super::wire::Payload as _;
+use super::{Effect, Node, Outbox, QueuedEffect};
+use crate::base::hash::hash_of;
+use crate::base::id::NodeId;
 
-/// The state of a node as JSON.
-#[derive(Clone, Debug)]
-pub struct InspectedState {
-    pub(crate) json: Json,
-    /// The type of the node, or of its role.
-    pub(crate) role: TypeId,
+/// A node whose handler has just returned.
+#[derive(Clone, Copy)]
+pub struct InspectedState<'a>(pub(crate) &'a dyn Inspect);
+
+impl fmt::Debug for InspectedState<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.to_offered().fmt(f)
+    }
 }
 
-impl InspectedState {
-    /// Inspects a node. An error or a panic becomes the state, because looking at a run must not change it.
-    pub(crate) fn of<N: Node>(node: &N) -> InspectedState {
-        let json = match catch_unwind(AssertUnwindSafe(|| serde_json::to_value(node.inspect_state()))) {
+/// What can be seen of a node. An error or a panic of its code is never passed on, because looking at a run
+/// must not change it.
+pub(crate) trait Inspect {
+    /// Returns the type of the node, or of its role.
+    fn role(&self) -> TypeId;
+
+    /// Returns the state that the node [offers](Node::inspect_state), or `null`.
+    fn to_offered(&self) -> Json;
+
+    /// Returns the durable state with its hash, unless it still has `known_hash` or cannot be had.
+    fn to_changed_durable(&self, known_hash: Option<u64>) -> Option<(u64, Json)>;
+
+    /// Returns the effects of the handler, apart from those on timers.
+    fn list_outputs(&self) -> Vec<Output>;
+}
+
+/// An effect of a handler.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Output {
+    /// A message to this node, with the hash of its body.
+    Message(NodeId, u64),
+    /// The response to the operation with this index.
+    Response(usize),
+    /// An event, or a request to a service.
+    Other,
+}
+
+pub(crate) struct FinishedHandler<'a, N: Node> {
+    pub(crate) node: &'a N,
+    pub(crate) outbox: &'a Outbox<N>,
+    /// Returns the guard during which code of the node must run.
+    pub(crate) begin_ambient: &'a dyn Fn() -> AmbientScope<N>,
+}
+
+impl<N: Node> Inspect for FinishedHandler<'_, N> {
+    fn role(&self) -> TypeId {
+        self.node.as_any_role().type_id()
+    }
+
+    fn to_offered(&self) -> Json {
+        let _ambient = (self.begin_ambient)();
+        match catch_unwind(AssertUnwindSafe(|| serde_json::to_value(self.node.inspect_state()))) {
             Ok(Ok(state)) => state,
             Ok(Err(error)) => Json::from(format!("inspect_state is not JSON: {error}")),
             Err(_) => Json::from("inspect_state has panicked"),
+        }
+    }
+
+    fn to_changed_durable(&self, known_hash: Option<u64>) -> Option<(u64, Json)> {
+        if size_of::<N::Durable>() == 0 {
+            return None;
+        }
+        let _ambient = (self.begin_ambient)();
+        let take = || {
+            let durable = self.node.to_durable();
+            let hash = hash_of(&durable);
+            (Some(hash) != known_hash).then(|| (hash, to_json(&durable)))
         };
-        InspectedState { json, role: node.as_any_role().type_id() }
+        let (hash, mut json) = catch_unwind(AssertUnwindSafe(take)).ok()??;
+        if N::LIST_ROLES.is_some() {
+            // The state of each role is stored in a list of one element.
+            for state in json.as_object_mut().into_iter().flat_map(|roles| roles.values_mut()) {
+                if let Some([only]) = state.as_array_mut().map(Vec::as_mut_slice) {
+                    *state = only.take();
+                }
+            }
+        }
+        Some((hash, json))
+    }
+
+    fn list_outputs(&self) -> Vec<Output> {
+        let mut outputs = Vec::new();
+        let mut receivers = self.outbox.receivers.iter();
+        for effect in &self.outbox.effects {
+            match effect {
+                QueuedEffect::SendToMany(count, message) => {
+                    let hash = hash_of(&message.body());
+                    let batch = receivers.by_ref().take(*count as usize);
+                    outputs.extend(batch.map(|receiver| Output::Message(*receiver, hash)));
+                }
+                QueuedEffect::Effect(Some(Effect::Send(receiver, message))) => {
+                    outputs.push(Output::Message(*receiver, hash_of(&message.body())));
+                }
+                QueuedEffect::Effect(Some(Effect::Reply(call, _) | Effect::Reject(call, _))) => {
+                    outputs.push(Output::Response(call.number() as usize));
+                }
+                QueuedEffect::Emit(_) | QueuedEffect::Effect(Some(Effect::Emit(_) | Effect::Ask(..))) => {
+                    outputs.push(Output::Other);
+                }
+                QueuedEffect::Effect(Some(Effect::SetTimer(..) | Effect::CancelTimer(_)) | None)
+                | QueuedEffect::Stall(_)
+                | QueuedEffect::File(_) => {}
+            }
+        }
+        outputs
     }
 }
 
@@ -34,11 +128,48 @@ pub(crate) fn to_json(data: &impl super::Data) -> Json {
     catch_unwind(AssertUnwindSafe(convert)).unwrap_or_default()
 }
 
-/// Returns whether nodes of this type offer a state: the default, `()`, has no size.
-/// As a constant, this costs other nodes nothing.
-pub(crate) const fn offers_state<N: Node>() -> bool {
-    const fn size_of_result<A, R>(_: &impl Fn(A) -> R) -> usize {
-        size_of::<R>()
+/// A copy of what could be seen of a node.
+#[derive(Clone, Debug)]
+pub(crate) struct Snapshot {
+    pub(crate) role: TypeId,
+    pub(crate) offered: Arc<Json>,
+    pub(crate) durable: Option<Arc<(u64, Json)>>,
+    pub(crate) outputs: Vec<Output>,
+}
+
+impl Snapshot {
+    /// Copies a node. What has not changed is shared with its previous copy.
+    pub(crate) fn new(node: &dyn Inspect, previous: Option<&Snapshot>) -> Snapshot {
+        let offered = node.to_offered();
+        let offered = match previous {
+            Some(previous) if *previous.offered == offered => previous.offered.clone(),
+            Some(_) | None => Arc::new(offered),
+        };
+        let old_durable = previous.and_then(|previous| previous.durable.clone());
+        let durable = node.to_changed_durable(old_durable.as_ref().map(|durable| durable.0));
+        Snapshot {
+            role: node.role(),
+            offered,
+            durable: durable.map(Arc::new).or(old_durable),
+            outputs: node.list_outputs(),
+        }
     }
-    size_of_result(&N::inspect_state) > 0
+}
+
+impl Inspect for Snapshot {
+    fn role(&self) -> TypeId {
+        self.role
+    }
+
+    fn to_offered(&self) -> Json {
+        Json::clone(&self.offered)
+    }
+
+    fn to_changed_durable(&self, known_hash: Option<u64>) -> Option<(u64, Json)> {
+        self.durable.as_deref().filter(|(hash, _)| Some(*hash) != known_hash).cloned()
+    }
+
+    fn list_outputs(&self) -> Vec<Output> {
+        self.outputs.clone()
+    }
 }

@@ -1,4 +1,5 @@
-//! Finds passing runs that are close to a failing one. Its diagram then shows what only the failing run has.
+//! Repeats a failing run for its diagram, and finds passing runs that are close to it. The diagram then shows
+//! what only the failing run has.
 
 use super::explicit::with_fired_faults;
 use super::panics::QuietThread;
@@ -7,6 +8,7 @@ use super::{Protocol, Summary};
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::{Observer, TraceEvent};
 use crate::watch::selection::{Focus, Timeline};
 use crate::workload::Verdict;
 
@@ -15,6 +17,27 @@ use crate::workload::Verdict;
 const MAX_LISTED_REQUESTS: usize = 32;
 /// How long a node is down in a harmless restart.
 const DOWNTIME: Span = Span::from_millis(1);
+
+/// Runs a scenario with a focused timeline. Nodes in Rust run twice: the first run counts the events up to
+/// the failure, so that the second one can pass over those that are long before it.
+pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline: &mut Timeline) -> Summary {
+    struct EventCounter {
+        until: Time,
+        count: u64,
+    }
+    impl Observer for EventCounter {
+        fn see(&mut self, now: Time, _: &TraceEvent<'_>) {
+            self.count += u64::from(now <= self.until);
+        }
+    }
+
+    if scenario.program.is_none() {
+        let mut counter = EventCounter { until: timeline.end(), count: 0 };
+        protocol.run(scenario, None, Some(&mut counter));
+        timeline.expect_events(counter.count);
+    }
+    protocol.run(scenario, None, Some(timeline))
+}
 
 /// Gives the timeline of a failing run those of its neighbours.
 /// This usually takes one run, and at most three.
@@ -27,7 +50,7 @@ pub fn add_neighbours(
     summary: &Summary,
     timeline: &mut Timeline,
 ) {
-    if summary.verdict != Verdict::Fail {
+    if summary.verdict != Verdict::Fail || !timeline.needs_neighbours() {
         return;
     }
     let _quiet = QuietThread::begin();
@@ -36,7 +59,7 @@ pub fn add_neighbours(
         // Of a long run it keeps the end, as the timeline of the failure does.
         let mut events = Timeline::focused(&Focus::default());
         events.packets = empty_reader.clone();
-        let Summary { verdict, storm_end, .. } = protocol.run(&neighbour, None, Some(&mut events));
+        let Summary { verdict, storm_end, .. } = run_with_timeline(protocol, &neighbour, &mut events);
         (verdict == Verdict::Pass).then_some((neighbour, storm_end, events))
     };
     // A system file draws its requests from the whole scenario, so they are written out first.

@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 
 use super::anchors::find_anchors;
-use super::neighbours::add_neighbours;
+use super::neighbours::{add_neighbours, run_with_timeline};
 use super::panics::QuietThread;
 use super::variation::list_needed_variation;
 use super::{Protocol, Summary};
@@ -69,7 +69,7 @@ fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> String {
     let _quiet = QuietThread::begin();
     let _names = super::role_names::show_role_names(protocol, scenario);
     let mut timeline = Timeline::focused(focus);
-    let summary = protocol.run(scenario, None, Some(&mut timeline));
+    let summary = run_with_timeline(protocol, scenario, &mut timeline);
     add_neighbours(protocol, scenario, &summary, &mut timeline);
     draw_diagram(&timeline, focus, DiagramStyle::default())
 }

@@ -119,7 +119,10 @@ fn run_and_judge<N: Node<Workload: Workload>>(
 
     let plan = RunPlan::from_setup(&setup);
     let shows_recovery = observer.is_some() && matches!(detail, Detail::Everything);
-    let mut held = if shows_recovery { HeldEvents::new(&setup.members) } else { HeldEvents::default() };
+    let mut held = match &observer {
+        Some(observer) if shows_recovery => HeldEvents::for_observer(&setup.members, &**observer),
+        Some(_) | None => HeldEvents::default(),
+    };
     let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
     let (mut summary, recovery) = if scenario.measures_bytes() {
         let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);

@@ -14,7 +14,7 @@ use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::client_hosts::{ClientHostEvent, HostedInputOf};
-use crate::node::inspection::{InspectedState, offers_state};
+use crate::node::inspection::{FinishedHandler, InspectedState};
 use crate::node::kernel::KernelEvent;
 use crate::node::{
     self, ClusterState, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, InputOf, Invariants,
@@ -110,7 +110,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
         drop(ambient);
         running.end();
-        self.show_state(id);
+        self.show_state(id, &outbox);
         self.apply_effects_rare(id, outbox);
     }
 
@@ -123,24 +123,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.env.inputs.record((u64::from(id.0), source.to_seed_word()));
     }
 
-    /// Shows the state of a node whose handler has returned to an observer that wants it.
+    /// Shows a node in Rust whose handler has returned to an observer that wants it.
     #[inline(always)]
-    fn show_state(&mut self, id: NodeId) {
-        if const { offers_state::<N>() }
+    fn show_state(&mut self, id: NodeId, outbox: &Outbox<N>) {
+        if const { !N::IS_EXTERNAL }
             && let Some(attached) = &mut self.observer
             && attached.observer.wants_states()
         {
-            attached.report_logs();
-            let state = {
-                let _ambient = self.env.begin_ambient::<N>(id, self.now);
-                InspectedState::of(self.hosts[id.index()].running_node())
-            };
-            attached.observer.see_state(self.now, id, &state);
+            let begin_ambient = &|| self.env.begin_ambient::<N>(id, self.now);
+            let handler =
+                FinishedHandler { node: self.hosts[id.index()].running_node(), outbox, begin_ambient };
+            attached.report_state(self.now, id, InspectedState(&handler));
         }
     }
 
     /// Gives a node the message in `slot` of `in_flight`.
-    /// The message is moved only once, from there to the handler.
+    /// The message is moved only once, from there to the handler. No observer may want the node's state.
     #[inline(always)]
     pub(super) fn dispatch_message(&mut self, id: NodeId, from: NodeId, slot: u32) {
         self.begin_input(id, Source::Peer(from));
@@ -157,7 +155,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         drop(ambient);
         running.end();
-        self.show_state(id);
         self.apply_effects(id, outbox);
     }
 
@@ -185,7 +182,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
         drop(ambient);
         running.end();
-        self.show_state(id);
+        self.show_state(id, &outbox);
         self.counters.restarts += u64::from(incarnation > 0);
         self.apply_effects_rare(id, outbox);
     }

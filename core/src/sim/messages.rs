@@ -14,7 +14,7 @@ use super::deviations::InputSource;
 use super::host::{NodeState, QueuedInput};
 use super::network::Delivery;
 use super::pending::{PackedEvent, ScheduledEvent};
-use super::{Cause, Envelope, Sim, TraceEvent};
+use super::{Cause, Envelope, Observer as _, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::Time;
@@ -236,13 +236,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if is_direct && self.hosts[dst.index()].is_ready() {
             let (envelope, message) = self.in_flight.get(slot);
             let envelope = *envelope;
-            self.counters.delivered += 1;
             let event = TraceEvent::Deliver(envelope, message);
+            if let Some(attached) = &mut self.observer {
+                if attached.observer.wants_states() {
+                    return self.deliver_slow_path(slot, dst);
+                }
+                attached.report(self.now, event);
+            }
+            self.counters.delivered += 1;
             self.counters.events += 1;
             self.digest.add(&event, message);
-            if let Some(observer) = &mut self.observer {
-                observer.report(self.now, event);
-            }
             return self.dispatch_message(dst, envelope.src, slot);
         }
         self.deliver_slow_path(slot, dst);

@@ -44,10 +44,9 @@ pub trait Observer {
         false
     }
 
-    /// Called after each handler of a node that [offers its state](crate::node::Node::inspect_state), before
-    /// the handler's effects.
+    /// Called after each handler of a node in Rust, before the handler's effects.
     #[doc(hidden)]
-    fn see_state(&mut self, _now: Time, _node: NodeId, _state: &InspectedState) {}
+    fn see_state(&mut self, _now: Time, _node: NodeId, _state: &InspectedState<'_>) {}
 
     /// Forgets all events, so that the run can be made again. Returns whether it can.
     #[doc(hidden)]
@@ -117,6 +116,13 @@ impl AttachedObserver<'_> {
         }
     }
 
+    #[cold]
+    #[inline(never)]
+    pub(super) fn report_state(&mut self, now: Time, node: NodeId, state: InspectedState<'_>) {
+        self.report_logs();
+        self.observer.see_state(now, node, &state);
+    }
+
     pub(super) fn wants_sends(&self) -> bool {
         self.observer.as_ref().is_some_and(|observer| observer.wants_sends())
     }
@@ -167,7 +173,7 @@ impl Observer for Option<&mut dyn Observer> {
         self.as_ref().is_some_and(|observer| observer.wants_states())
     }
 
-    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         if let Some(observer) = self {
             observer.see_state(now, node, state);
         }
@@ -200,7 +206,7 @@ impl Observer for MultiObserver<'_> {
         self.0.iter().any(|observer| observer.wants_states())
     }
 
-    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         self.0.iter_mut().for_each(|observer| observer.see_state(now, node, state));
     }
 }

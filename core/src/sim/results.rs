@@ -83,14 +83,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the node whose handler is running, or else the first few nodes that have handled an input at
-    /// this instant.
+    /// this instant, beginning with that of the latest handler.
     pub(crate) fn active_nodes(&self) -> Vec<NodeId> {
         const MAX_NODES: usize = 100;
         if let Some((node, _)) = self.running_handler() {
             return vec![node];
         }
-        let is_active: &dyn Fn(&NodeId) -> bool = &|node| self.hosts[node.index()].had_input_at(self.now);
-        self.env.members.iter().filter(is_active).take(MAX_NODES).collect()
+        let latest = self.handler.latest_call().node;
+        let others = self.env.members.iter().filter(|node| *node != latest);
+        let is_active: &dyn Fn(&NodeId) -> bool =
+            &|node| self.hosts.get(node.index()).is_some_and(|host| host.had_input_at(self.now));
+        [latest].into_iter().chain(others).filter(is_active).take(MAX_NODES).collect()
     }
 
     crate::former_name!(handling => running_handler(self: &Self) -> Option<(NodeId, &'static str)>);

@@ -1,8 +1,8 @@
 //! The events that explain a failure, as the rows of a sequence diagram.
 //! The terminal and the page both draw this one selection.
 //!
-//! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or
-//! carry a value of the evidence; `contrast` finds those that a passing run lacks. `rules` proposes rows,
+//! A [`Timeline`] keeps the events of a run. `steps` divides them among handlers, and `causes` goes back from
+//! the failure through those; `contrast` finds the log lines that a passing run lacks. `rules` proposes rows,
 //! `choice` takes those that fit, and `rows` puts them into words. Rows keep the order of the run, so a cause
 //! always stands above its effects. If clients are programs, a reader of packets adds the calls that the
 //! cited requests cause, as `call_rows`. No module here knows a protocol.
@@ -22,24 +22,30 @@ mod arrivals;
 pub(crate) mod call_rows;
 pub(crate) mod candidates;
 mod causes;
+mod changes;
 pub(crate) mod choice;
 pub(crate) mod contrast;
 pub(crate) mod event_kind;
+mod fatal_line;
 mod fault_words;
 mod folding;
+mod graph;
+mod handlers;
 pub(crate) mod identifiers;
 pub(crate) mod labels;
-mod last_steps;
 pub(crate) mod log_lines;
 mod mentions;
+mod origins;
 mod repeats;
 pub(crate) mod rows;
 pub(crate) mod rules;
+mod steps;
 mod texts;
 pub(crate) mod timeline;
 
 use analysis::Analysis;
 use call_rows::{CallPlaces, CallRows};
+pub use graph::LinkedStep;
 pub use labels::Label;
 use rows::Layout;
 pub use timeline::Timeline;
@@ -172,6 +178,8 @@ pub struct Row {
     pub label: Label,
     /// What the diagram adds to the label, such as "dropped" or "x6, until 16.85 s". May be empty.
     pub remark: String,
+    /// What the row's input has changed in the state of its node, such as "term 5 → 7". May be empty.
+    pub change: String,
     /// The index of the operation, if the row shows its request, its outcome, or a call that it causes.
     pub operation: Option<usize>,
     /// Whether the row shows the outcome that is wrong.
@@ -188,12 +196,17 @@ impl Row {
         let remark = if self.remark.is_empty() { String::new() } else { format!("  ({})", self.remark) };
         remark + if self.is_offending { "  ✗" } else { "" }
     }
+
+    /// Returns what follows the suffix: the change behind its sign.
+    pub(super) fn ending(&self) -> String {
+        if self.change.is_empty() { String::new() } else { format!("  ⇒ {}", self.change) }
+    }
 }
 
 /// The whole text of the row, without its time.
 impl fmt::Display for Row {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.label, self.suffix())
+        write!(f, "{}{}{}", self.label, self.suffix(), self.ending())
     }
 }
 

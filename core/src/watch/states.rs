@@ -44,18 +44,18 @@ impl LastStates {
     }
 
     /// Replaces the state of a node, and returns one line for each change.
-    pub(crate) fn update(&mut self, node: NodeId, inspected: &InspectedState) -> Vec<String> {
-        let state = &inspected.json;
-        self.roles.insert(node, inspected.role);
+    pub(crate) fn update(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<String> {
+        let state = inspected.0.to_offered();
+        self.roles.insert(node, inspected.0.role());
         self.down.remove(&node);
         let lines = match self.states.get(&node) {
-            Some(old) if old == state => return Vec::new(),
-            Some(old) => list_changes(old, state, self.extent),
+            Some(old) if *old == state => return Vec::new(),
+            Some(old) => list_changes(old, &state, self.extent),
             // Its role offers no state.
             None if state.is_null() => return Vec::new(),
-            None => vec![show(state, self.extent)],
+            None => vec![show(&state, self.extent)],
         };
-        self.states.insert(node, state.clone());
+        self.states.insert(node, state);
         lines
     }
 

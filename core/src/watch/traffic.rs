@@ -136,7 +136,7 @@ impl Observer for Traffic<'_> {
         self.next.wants_states()
     }
 
-    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         self.next.see_state(now, node, state);
     }
 }

@@ -135,9 +135,13 @@ impl<W: Write> Observer for Transcript<W> {
         }
         let body = match (fields.body, packet.messages) {
             (Some(body), Some(text)) => {
-                format!("{} {}", payload_type(body), truncate_chars(&text, MAX_MESSAGES_CHARS))
+                format!(
+                    "{} {}",
+                    payload_type(body),
+                    truncate_chars(&text, self.states.extent.limit(MAX_MESSAGES_CHARS))
+                )
             }
-            (Some(body), None) => describe_payload(body, MAX_BODY_CHARS),
+            (Some(body), None) => describe_payload(body, self.states.extent.limit(MAX_BODY_CHARS)),
             (None, _) => String::new(),
         };
         self.write_line(&format_line(time, &fields, &self.names, &describe_details(event, &fields, body)));
@@ -147,7 +151,7 @@ impl<W: Write> Observer for Transcript<W> {
         true
     }
 
-    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         let changes = self.states.update(node, state);
         let Window { from, until, node: selected } = self.window;
         if now < from || now > until || selected.is_some_and(|selected| selected != node) {

@@ -171,7 +171,7 @@ impl Observer for CancellableRecorder<'_> {
         self.recorder.wants_states()
     }
 
-    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         self.recorder.see_state(now, node, state);
     }
 }

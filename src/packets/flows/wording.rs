@@ -23,6 +23,8 @@ const MAX_VERBATIM_CHARS: usize = 90;
 /// characters.
 const START_CHARS: usize = 44;
 const CONTEXT_CHARS: usize = 14;
+/// Maximum number of requests without a row that are named for one packet.
+const MAX_OTHER_COMMANDS: usize = 3;
 
 impl Steps<'_> {
     /// Returns the row of a step, without its time as text and without the states of the lanes.
@@ -48,6 +50,8 @@ impl Steps<'_> {
             && flow.calls.iter().rfind(|index| !calls[**index].is_from_node()) == Some(&step.call)
             && request.and_then(|request| request.end).is_some_and(|end| self.replaced.contains(&end));
         let passage = step.leg.passage;
+        let mut remarks = self.list_remarks(step, format);
+        remarks.extend(self.describe_rest_of_packet(step));
         Row {
             at: step.at,
             time: String::new(),
@@ -57,12 +61,38 @@ impl Steps<'_> {
                 is_dropped: !step.leg.has_arrived(),
             }]),
             label: Label::plain(tag + &text),
-            remark: self.list_remarks(step, format).join(", "),
+            remark: remarks.join(", "),
+            change: String::new(),
             operation: request.map(|request| request.operation),
             is_offending: is_outcome && request.is_some_and(|request| request.role == Role::Offending),
             is_fatal_line: false,
             states: Vec::new(),
         }
+    }
+
+    /// Names the requests that have no row, if this step has the last shown request of their packet.
+    fn describe_rest_of_packet(&self, step: &Step<'_>) -> Option<String> {
+        if !matches!(step.part, Part::Request | Part::Both) {
+            return None;
+        }
+        let is_in_packet = |index: &usize| {
+            self.flows.calls[*index].request.is_some_and(|leg| leg.passage.serial == step.leg.passage.serial)
+        };
+        let (shown, hidden): (Vec<usize>, Vec<usize>) =
+            (0..self.flows.calls.len()).filter(is_in_packet).partition(|index| self.calls.contains(index));
+        if shown.last() != Some(&step.call) || hidden.is_empty() {
+            return None;
+        }
+
+        // Of each command, the first is named.
+        let mut commands = IndexSet::default();
+        let texts = hidden.iter().map(|index| self.flows.calls[*index].request_text());
+        let examples = texts.filter(|text| commands.insert(text.split(' ').next())).take(MAX_OTHER_COMMANDS);
+        let mut named = Vec::from_iter(examples.map(|text| truncate_chars(text, START_CHARS).into_owned()));
+        if named.len() < hidden.len() {
+            named.push(format!("{} more", hidden.len() - named.len()));
+        }
+        Some(format!("the packet also has: {}", named.join("; ")))
     }
 
     /// Returns the number of messages between nodes that the rows show.

@@ -17,8 +17,9 @@ function showDetails() {
   const details = [describe("message", aboutMessage), describe("operation", aboutOperation), describe("node", aboutNode)];
   const back = button("← whole run", () => setView(NOTHING), { class: "back" }), logs = element("div", { id: "logs" });
   const states = run.states ? [view.message === null ? stateComparison() : [], element("div", { id: "node-state" })] : [];
+  const hasEvent = view.message !== null || loggedNode() !== null, causes = run.steps && hasEvent ? element("div", { id: "causes" }) : [];
   // The details of a value are long, so they follow a log that belongs to the selection.
-  const rest = loggedNode() === null ? [states, describe("value", aboutValue), logs] : [states, logs, describe("value", aboutValue)];
+  const rest = loggedNode() === null ? [causes, states, describe("value", aboutValue), logs] : [states, logs, causes, describe("value", aboutValue)];
   const isSelected = Object.keys(NOTHING).some((key) => view[key] !== null);
   byId("details").replaceChildren(...(isSelected ? [back, details, rest] : [aboutRun(), logs]).flat(Infinity));
   byId("value").value = run.values.label[view.value] ?? "";
@@ -109,6 +110,25 @@ function showNodeState() {
   const rows = allRows.filter((row) => at[row] <= view.at).slice(-4);
   const items = rows.flatMap((row) => changes[row].split("\t").map((change) => element("li", {}, timeLink(at[row]), ` ${change}`)));
   panel.replaceChildren(title, element("pre", {}, json[rows.at(-1)] ?? missing), element("ul", { class: "changes" }, items));
+}
+
+/**
+ * Lists what has led to the selected message, to the answer to the selected request, or to the last step of the selected node.
+ * @returns {void}
+ */
+function showCauses() {
+  if (!byId("causes")) return;
+  const causes = new Causes(run), { at, node, sender, text } = run.steps;
+  const step = view.message !== null ? causes.findByMessage(view.message)
+    : view.operation !== null ? causes.findByRequest(run.operations.number[view.operation]) : causes.findByNode(view.node, view.at);
+  const item = (row) => {
+    const place = sender[row] === NONE ? nodeName(node[row]) : `${nodeName(sender[row])} → ${nodeName(node[row])}`;
+    const message = causes.findMessage(row), selection = message === undefined ? { node: node[row] } : { message };
+    return element("li", {}, link(`${seconds(at[row], 3)} ${place}`, { ...NOTHING, ...selection, at: at[row] }), ` ${text[row]}`);
+  };
+  const hint = `Nothing that the page knows. It has the steps from ${seconds(at[0])} to ${seconds(at.at(-1))}; for another time, use --until.`;
+  const content = step === undefined ? paragraph(hint) : element("ul", { class: "changes" }, causes.list(step, 12).map(item));
+  byId("causes").replaceChildren(element("h3", {}, "What led to it"), content);
 }
 
 // Describes a message, with the messages that may have caused it, and those that it caused.

@@ -55,6 +55,7 @@ function paint() {
   if (run.shows === "requests") showRequests();
   showActivity();
   showNodeState();
+  showCauses();
   showLogs();
   page.classList.toggle("squares", hasSquares(run, layout));
   for (const row of document.querySelectorAll("#failure .row")) row.classList.toggle("current", timeOfRow(row) === view.at);

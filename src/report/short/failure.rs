@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::{ProblemKind, Timeline, synopsis};
+use rumormill_core::internal::{DiagramStyle, ProblemKind, Timeline, synopsis};
 
 use super::forwarding::forwarding_rows;
 use super::pass::warning_rows;
@@ -21,12 +21,9 @@ use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::workload::{Metric, Problem, Verdict};
 
-/// The length that the report of a small run aims at, in lines.
-/// Its diagram can show the whole failure, so it gets more room.
-const SMALL_RUN_LINES: usize = 30;
 /// The length that the report of a large run aims at, in lines.
 pub(super) const LARGE_RUN_LINES: usize = 23;
-/// The length that the report of servers aims at, and up to which a quote grows, in lines.
+/// The length that the report of programs aims at, and up to which a quote grows, in lines.
 /// A terminal adds one for the time.
 const MAX_REPORT_LINES: usize = 34;
 /// Minimum height of a diagram, in lines, however long the rest of the report is.
@@ -163,14 +160,15 @@ impl Report<'_> {
         let count_lines =
             |diagram: &str, quoted_count| lay_out(Terminal::PIPE, diagram, quoted_count).lines().count();
         let diagram = findings.timeline.filter(|_| is_drawn).map_or_else(String::new, |timeline| {
-            let total = match is_small || !causes.is_empty() {
-                // Files and waiting threads need rows.
-                _ if self.is_about_programs() => MAX_REPORT_LINES,
-                true => SMALL_RUN_LINES,
-                false => LARGE_RUN_LINES,
-            };
             // One line stands for the diagram while the rest is measured.
-            let room = (total + 1).saturating_sub(count_lines("|", MIN_QUOTED_LINES));
+            let room_within = |total: usize| (total + 1).saturating_sub(count_lines("|", MIN_QUOTED_LINES));
+            let room = match is_small || !causes.is_empty() {
+                // Files and waiting threads need rows.
+                _ if self.is_about_programs() => room_within(MAX_REPORT_LINES),
+                true if self.scenario.program.is_some() => room_within(MAX_REPORT_LINES),
+                true => DiagramStyle::default().lines,
+                false => room_within(LARGE_RUN_LINES),
+            };
             terminal.draw_diagram_without(
                 &self.quoted_lines(),
                 timeline,

@@ -213,9 +213,8 @@ fn a_narrow_terminal_gets_a_list() {
            5.00 s  n0 is cut off  (132 messages dropped)
            6.45 s  n1 ▪ WARN no leader, taking over
                      in term 2
-                   n1 → n0, n2: append commit 0,
-                     round 32..70, term 2  (dropped to
-                     n0, x39, until 14.05 s)
+                   n1 ▪ heartbeat 32..70  (x39,
+                     until 14.05 s)
           10.10 s  n2 ● write key 0 = 4
                    n2 → n1: forward key 0, value 4
                    n1 → n0, n2: append commit 0,
@@ -223,9 +222,10 @@ fn a_narrow_terminal_gets_a_list() {
                      term 2  (dropped to n0)
                    n2 → n1: ack term 2
                    n1 ● write key 0 = 4 → ok
-          14.10 s  n0 ● read key 0 → null  ✗
-                   not shown: 140 messages, 110 log
-                   lines
+          14.10 s  n0 ● read key 0
+                   n0 ▪ lease is valid, reading locally
+                   n0 ● read key 0 → null  ✗
+                   not shown: 218 messages, 70 log lines
     "#]]
     .assert_eq(&script.draw(&focus, 48, 16));
 }
@@ -273,11 +273,14 @@ fn a_minute_of_probes_does_not_hide_the_one_packet_that_differs() {
                     n0     n1     n2
            0.001 s  ●      │      │  write key 0 = 4 → ok
            1.000 s  ├─────▶│      │  GET /probe?at=1..59  (x59, until 59.000 s)
+                    │◀─────┤      │  GET /probe?at=1..59  (x59, until 59.000 s)
+                    ├────────────▶│  GET /probe?at=1..59  (x59, until 59.000 s)
+                    │◀────────────┤  GET /probe?at=1..59  (x59, until 59.000 s)
                     ┆      ┆      ┆  29.5 s later
           30.500 s  │◀─────┤      │  udp:7 9 bytes, "reset", 0x00ff
                     ┆      ┆      ┆  29.5 s later
           60.000 s  ●      │      │  read key 0 → null  ✗
-                    not shown: 649 messages
+                    not shown: 472 messages
     "#]]
     .assert_eq(&script.draw(&script.focus(), 100, 12));
 }

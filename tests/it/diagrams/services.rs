@@ -306,6 +306,16 @@ fn only_the_first_confirmation_of_a_subscription_is_its_reply() {
     }
 }
 
+#[test]
+fn no_command_of_a_shown_packet_is_left_out_silently() {
+    let commands = "*3\r\n$4\r\nSADD\r\n$3\r\nids\r\n$1\r\nx\r\n*2\r\n$6\r\nSELECT\r\n$1\r\n1\r\n";
+    let mut run = Run::default();
+    run.post(10, "/put", &[]);
+    let data = [commands, ":1\r\n+OK\r\n"].map(|text| text.as_bytes().to_vec());
+    run.call(0, [APP, DB].map(PacketHost::Node), [12, 12], data);
+    run.assert_shows(&[0], &["SADD ids x → 1  (the packet also has: SELECT 1)"], &[]);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 

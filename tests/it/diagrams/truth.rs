@@ -1,5 +1,5 @@
 //! The messages, log lines, requests and outages of diagrams are compared with the events of their runs, with
-//! their texts, counts and times. The nodes are in Rust, so files, calls and faults are left to
+//! their texts, counts, times and changes. The nodes are in Rust, so files, calls and faults are left to
 //! `tests/long/traced/diagram_truth.rs`.
 
 use rumormill::NodeId;
@@ -20,6 +20,7 @@ enum Claim {
     Delivered(NodeId, NodeId),
     Dropped(NodeId, NodeId),
     Logs(NodeId),
+    Fires(NodeId),
     Becomes(NodeId, LaneState),
     Request(usize),
 }
@@ -28,6 +29,8 @@ struct Fact {
     at: Time,
     claim: Claim,
     text: String,
+    /// When a message was sent.
+    sent: Option<Time>,
 }
 
 #[derive(Default)]
@@ -40,6 +43,7 @@ impl Observer for Facts {
                 (Claim::Delivered(envelope.src, envelope.dst), body.body())
             }
             TraceEvent::Drop(envelope, _, body) => (Claim::Dropped(envelope.src, envelope.dst), body.body()),
+            TraceEvent::Timer(node, _) => (Claim::Fires(node), String::new()),
             TraceEvent::Log(node, line) => (Claim::Logs(node), line.to_owned()),
             TraceEvent::Crash(node) | TraceEvent::Wipe(node) | TraceEvent::WritesLost(node) => {
                 (Claim::Becomes(node, LaneState::Down), String::new())
@@ -55,7 +59,11 @@ impl Observer for Facts {
             | TraceEvent::RequestUnread(operation, ..) => (Claim::Request(operation), String::new()),
             _ => return,
         };
-        self.0.push(Fact { at, claim, text });
+        let sent = match event {
+            TraceEvent::Deliver(envelope, _) => Some(envelope.sent),
+            _ => None,
+        };
+        self.0.push(Fact { at, claim, text, sent });
     }
 }
 
@@ -93,11 +101,48 @@ fn list_claims(row: &Row) -> Vec<Claim> {
             }
         })),
         Shape::Marks(Mark::Log, nodes) => nodes.iter().copied().map(Claim::Logs).collect(),
+        Shape::Marks(Mark::Note, nodes) if row.label.head.starts_with("timer") => {
+            nodes.iter().copied().map(Claim::Fires).collect()
+        }
         Shape::Marks(Mark::Becomes(state), nodes) => {
             nodes.iter().map(|node| Claim::Becomes(*node, *state)).collect()
         }
         Shape::Marks(Mark::Request, _) => vec![Claim::Request(row.operation.unwrap())],
         Shape::Marks(Mark::Note, _) | Shape::Fault | Shape::Gap => Vec::new(),
+    }
+}
+
+fn is_overtaken(fact: &Fact, facts: &Facts) -> bool {
+    let earlier = facts.0.iter().take_while(|other| !std::ptr::eq(*other, fact));
+    earlier.into_iter().any(|other| other.claim == fact.claim && other.sent > fact.sent)
+}
+
+/// Checks what a row of `List` says about changes. Its state is the list of the items that have reached a
+/// node, so the first arrival of an item adds it, and no other message changes anything.
+fn check_change(row: &Row, facts: &Facts) -> Result<(), String> {
+    let Shape::Arrows(arrows) = &row.shape else { return Ok(()) };
+    let item = row
+        .label
+        .fields
+        .first()
+        .filter(|_| row.label.head == "Item")
+        .and_then(|field| field.strip_prefix("number "));
+    let mut gains_count = 0;
+    for arrow in arrows.iter().filter(|arrow| !arrow.is_dropped) {
+        let has_item = |fact: &&Fact| {
+            matches!(fact.claim, Claim::Delivered(_, dst) if dst == arrow.dst)
+                && item.is_some_and(|item| is_labelled_as(&fact.text, &format!("Item {item}")))
+        };
+        let first = facts.0.iter().find(has_item);
+        gains_count +=
+            usize::from(first.is_some_and(|fact| {
+                fact.claim == Claim::Delivered(arrow.src, arrow.dst) && fact.at >= row.at
+            }));
+    }
+    match item {
+        Some(item) if row.change.ends_with(&format!("state gains {item}")) && gains_count > 0 => Ok(()),
+        _ if row.change.is_empty() && gains_count == 0 => Ok(()),
+        _ => Err(format!("{gains_count} nodes gain an item")),
     }
 }
 
@@ -126,6 +171,11 @@ fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
                 return Err(format!("{claim:?} has happened {count} times only at {last}"));
             }
             has_last |= times.iter().any(|time| is_printed_as(*time, until));
+        }
+        if find_remark("overtaken").is_some()
+            && !facts.0.iter().filter(fits).any(|fact| is_overtaken(fact, facts))
+        {
+            return Err(format!("{claim:?} is not overtaken"));
         }
         first_times.push(times[0]);
     }
@@ -188,4 +238,29 @@ fn rows_are_true_as_often_as_they_say() {
         }
     }
     assert!(folded_count > 100, "only {folded_count} rows repeat");
+}
+
+#[test]
+fn rows_say_what_has_changed() {
+    let mut changed_count = 0;
+    for seed in 0..few_or_many(6, 60) {
+        let update = |number: u64| json!({ "at": format!("{}ms", 100 * number), "node": format!("n{}", number % 3), "request": { "type": "update", "update": number } });
+        let scenario = json!({
+            "name": "changes", "seed": seed, "nodes": 3, "protocol": { "list": {} }, "settle": "2s",
+            "network": { "latency": { "exponential": { "mean": "200ms" } }, "loss": 0.2 },
+            "workload": { "convergence": { "time_limit": "1s" } }, "operations": Vec::from_iter((1..6).map(update)),
+        });
+        let scenario = read(of::<List>(), "a test's scenario", &scenario.to_string()).unwrap();
+        let mut timeline = Timeline::default();
+        let mut facts = Facts::default();
+        let summary =
+            of::<List>().run(&scenario, None, Some(&mut MultiObserver(vec![&mut timeline, &mut facts])));
+
+        for row in timeline.select(&Focus::new(summary.evidence(), &summary.problems), 38).rows {
+            let checked = check_row(&row, &facts).and_then(|_| check_change(&row, &facts));
+            checked.unwrap_or_else(|why| panic!("{why}\n{row}\n{row:?}\nseed {seed}"));
+            changed_count += usize::from(!row.change.is_empty());
+        }
+    }
+    assert!(changed_count > 30, "only {changed_count} rows have changes");
 }

@@ -3,16 +3,31 @@
 
 use serde::Deserialize;
 
-use crate::base::id::{Members, NodeSet};
+use crate::base::hash::IndexMap;
+use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
-use crate::sim::Observer;
+use crate::node::inspection::{InspectedState, Snapshot};
+use crate::sim::{Observer, TraceEvent};
 use crate::watch::trace::{FORMAT, Header, Tracer};
 use crate::watch::trace_reader::replay_trace;
 
 /// Events in the form of a trace. The default keeps nothing, for a run without observers.
 #[derive(Debug, Default)]
-pub struct HeldEvents(Option<Tracer<Vec<u8>>>);
+pub struct HeldEvents {
+    tracer: Option<Tracer<Vec<u8>>>,
+    /// The states of the nodes, which no trace has. `None` if the observer does not want them.
+    states: Option<HeldStates>,
+}
+
+#[derive(Debug, Default)]
+struct HeldStates {
+    input_count: usize,
+    /// The node after each handler, by the number of the handler's input.
+    by_input: IndexMap<usize, (NodeId, Snapshot)>,
+    /// The number of each node's latest input that has a snapshot.
+    latest: IndexMap<NodeId, usize>,
+}
 
 impl HeldEvents {
     /// Begins to keep the events of a cluster with these members.
@@ -29,17 +44,22 @@ impl HeldEvents {
             value_sizes: None,
             protocol: "",
         };
-        HeldEvents(Some(Tracer::new(Vec::new(), &header)))
+        HeldEvents { tracer: Some(Tracer::new(Vec::new(), &header)), states: None }
+    }
+
+    /// Begins to keep what this observer wants to see.
+    pub(crate) fn for_observer(members: &Members, observer: &dyn Observer) -> HeldEvents {
+        HeldEvents { states: observer.wants_states().then(HeldStates::default), ..HeldEvents::new(members) }
     }
 
     /// Returns the observer that keeps the events.
     pub fn as_observer(&mut self) -> Option<&mut dyn Observer> {
-        self.0.as_mut().map(|tracer| tracer as &mut dyn Observer)
+        if self.tracer.is_some() { Some(self) } else { None }
     }
 
     /// Shows the observer the events up to this time.
     pub(super) fn replay_until(self, end: Time, observer: &mut dyn Observer) {
-        let Some(trace) = self.0.and_then(|tracer| tracer.finish().ok()) else { return };
+        let Some(trace) = self.tracer.and_then(|tracer| tracer.finish().ok()) else { return };
         let lines = Vec::from_iter(trace.split_inclusive(|byte| *byte == b'\n'));
         let count = lines.partition_point(|line| {
             serde_json::from_slice(line).map_or(true, |TimedLine { at_ns }| at_ns <= end.as_nanos())
@@ -47,8 +67,59 @@ impl HeldEvents {
         let length: usize = lines[..count].iter().map(|line| line.len()).sum();
 
         // A payload that cannot be written as JSON ends the replay, as it would end a trace.
-        _ = replay_trace(&trace[..length], observer);
+        _ = replay_trace(
+            &trace[..length],
+            &mut Replay {
+                observer,
+                states: HeldStates { input_count: 0, ..self.states.unwrap_or_default() },
+            },
+        );
     }
+}
+
+impl Observer for HeldEvents {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if let Some(tracer) = &mut self.tracer {
+            tracer.see(now, event);
+        }
+        if let Some(states) = &mut self.states {
+            states.input_count += usize::from(is_input(event));
+        }
+    }
+
+    fn wants_states(&self) -> bool {
+        self.states.is_some()
+    }
+
+    fn see_state(&mut self, _: Time, node: NodeId, state: &InspectedState<'_>) {
+        let Some(states) = &mut self.states else { return };
+        let previous = states.latest.insert(node, states.input_count).map(|input| &states.by_input[&input].1);
+        let snapshot = Snapshot::new(state.0, previous);
+        states.by_input.insert(states.input_count, (node, snapshot));
+    }
+}
+
+/// Passes events on, and after each input the state that its handler has left.
+struct Replay<'a> {
+    observer: &'a mut dyn Observer,
+    states: HeldStates,
+}
+
+impl Observer for Replay<'_> {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        self.observer.see(now, event);
+        if is_input(event) {
+            self.states.input_count += 1;
+            if let Some((node, snapshot)) = self.states.by_input.get(&self.states.input_count) {
+                self.observer.see_state(now, *node, &InspectedState(snapshot));
+            }
+        }
+    }
+}
+
+fn is_input(event: &TraceEvent<'_>) -> bool {
+    use TraceEvent::{Deliver, Request, Start, Timer, Told};
+    matches!(event, Deliver(..) | Request(..) | Start(..) | Timer(..) | Told(..))
 }
 
 /// Any line of a trace but its header.

@@ -256,7 +256,8 @@ impl<'a> CitationResolver<'a> {
         let certain_at = known_at.fold(earliest, Time::max);
         cited.retain(|(_, operation, _)| operation.invoked <= certain_at);
         let offending = cited.iter().position(|(role, ..)| *role == Role::Offending);
-        let mut nodes = IndexSet::from_iter(offending.map(|position| cited[position].1.node));
+        let offender = offending.map(|position| cited[position].1.node).or(other_nodes.first().copied());
+        let mut nodes = IndexSet::from_iter(offender);
         nodes.extend(cited.iter().map(|(_, operation, _)| operation.node));
         nodes.extend(other_nodes.into_iter().take(MAX_OTHER_NODES));
         let request_keys: IndexSet<&Value> = cited.iter().flat_map(|(.., keys)| keys).collect();

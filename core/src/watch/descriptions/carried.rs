@@ -4,6 +4,8 @@
 
 use std::borrow::Cow;
 
+use serde_json::Value as Json;
+
 use super::Fields;
 use crate::base::text::printable;
 
@@ -68,6 +70,52 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
     let values = fields.get("values").map(|values| values.get()).filter(|values| *values != "[]");
     let values = values.map(|values| format!("values {}", shorten(&printable(values), "", 0)));
     Some(CarriedText { head: printable(&text), fields: Vec::from_iter(values) })
+}
+
+/// Replaces the `Debug` texts in a state, such as that of an `Opaque`, with JSON of the same structure.
+pub(crate) fn expand_debug_texts(state: Json) -> Json {
+    match state {
+        Json::String(text) if text.ends_with(['}', ')', ']']) => parse_debug(&text, 0),
+        Json::Array(items) => items.into_iter().map(expand_debug_texts).collect(),
+        Json::Object(fields) => {
+            // An `Opaque` is a variant with this one field.
+            if fields.len() == 1
+                && let Some(text) = fields.values().find_map(|variant| variant.get("rust_debug")?.as_str())
+            {
+                return parse_debug(text, 0);
+            }
+            fields.into_iter().map(|(key, value)| (key, expand_debug_texts(value))).collect()
+        }
+        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => state,
+    }
+}
+
+/// Reads a `Debug` text. The names of structs and of wrappers of one value are left out.
+fn parse_debug(text: &str, depth: usize) -> Json {
+    let Some(group) = Group::parse(text).filter(|_| depth < MAX_DEPTH) else {
+        return match text {
+            "None" => Json::Null,
+            _ => serde_json::from_str(text).unwrap_or_else(|_| Json::from(text)),
+        };
+    };
+    let parse = |item: &str| parse_debug(item, depth + 1);
+    let fields: Option<Vec<(&str, &str)>> = group.items.iter().map(|item| split_field(item)).collect();
+    match (group.brackets[0], fields, &group.items[..]) {
+        ('{', Some(fields), [_, ..]) => {
+            fields.into_iter().map(|(key, value)| (key.trim_matches('"'), parse(value))).collect()
+        }
+        // An empty map looks like an empty set.
+        ('{', _, []) => Json::Null,
+        ('(', _, [content]) => parse(content),
+        (_, _, items) => items.iter().map(|item| parse(item)).collect(),
+    }
+}
+
+/// Splits `key: value` at the first colon that is not inside of the key.
+fn split_field(item: &str) -> Option<(&str, &str)> {
+    let mut colons = item.match_indices(": ").map(|(offset, _)| offset);
+    let offset = colons.find(|offset| split_items(&item[..*offset]).is_some())?;
+    Some((&item[..offset], &item[offset + 2..]))
 }
 
 /// A `Debug` text of the form `Name { a: 1 }`, `Name(1, 2)` or `[1, 2]`.

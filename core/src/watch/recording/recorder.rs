@@ -516,7 +516,10 @@ impl Observer for Recorder {
         self.window != Window::NONE
     }
 
-    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         self.recording.states.push(now, node, state, self.window.until);
+        if let Some(timeline) = &mut self.timeline {
+            timeline.see_state(now, node, state);
+        }
     }
 }

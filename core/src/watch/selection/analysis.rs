@@ -1,14 +1,16 @@
 //! What is known about the events of a run up to its violation, before any of them is chosen.
 
 use super::arrivals::find_arrivals;
-use super::causes::{Origin, find_origins};
-use super::contrast::{Contrast, FEW};
-use super::event_kind::{EventKind, has_digit, words};
+use super::causes::rank_causes;
+use super::contrast::Contrast;
+use super::event_kind::{has_digit, words};
+use super::fatal_line::find_fatal_line;
 use super::identifiers::{find_owners, find_request_ids};
 use super::labels::{Content, Labeller};
-use super::last_steps::{find_fatal_line, find_last_inputs};
 use super::mentions::{Written, find_mentions, may_contain};
+use super::origins::{Origin, find_origins};
 use super::repeats::{Repeats, find_repeats};
+use super::steps::Steps;
 use super::texts::{Texts, find_numbers};
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome, Timeline};
 use super::{Focus, LaneState, Tally};
@@ -36,6 +38,8 @@ pub struct Request {
     pub node: NodeId,
     pub(super) access: ReadOrWrite,
     pub invoke: usize,
+    /// Where it arrives at its node.
+    pub(super) arrival: Option<usize>,
     pub end: Option<usize>,
     pub role: Role,
     /// Its position among the cited operations.
@@ -95,10 +99,13 @@ pub struct Analysis<'a> {
     pub(super) arrivals: Vec<usize>,
     /// The position of the log line with which a program fails.
     pub fatal_line: Option<usize>,
-    /// The positions of the input at which the offending node fails, and of its causes.
-    pub(super) last_inputs: Vec<usize>,
-    /// The positions of the inputs that cause rare log lines.
-    pub(super) triggers: IndexSet<usize>,
+    pub(super) steps: Steps,
+    /// The positions of the events that have led to the failure, the nearest first.
+    pub(super) causes: Vec<usize>,
+    /// The positions of the messages that arrive after a later one between the same nodes.
+    pub(super) overtaken: IndexSet<usize>,
+    /// How often the run has each kind of change.
+    pub(super) change_counts: IndexMap<u64, usize>,
     pub(super) repeats: Repeats,
     /// A message that takes longer than this is late.
     pub usual_latency: Span,
@@ -160,10 +167,12 @@ impl<'a> Analysis<'a> {
             contrast: Contrast::new(timeline, entries, &texts, first_disturbance, usual_latency),
             first_disturbance,
             mentions: find_mentions(entries, &texts, &followed),
-            triggers: find_triggers(entries, &texts, &origins),
+            overtaken: find_overtaken(entries),
             arrivals: Vec::new(),
             fatal_line: None,
-            last_inputs: Vec::new(),
+            steps: Steps::default(),
+            causes: Vec::new(),
+            change_counts: count_changes(entries),
             repeats: Repeats::default(),
             usual_latency,
             total: timeline.discarded,
@@ -178,10 +187,14 @@ impl<'a> Analysis<'a> {
         };
         analysis.arrivals = find_arrivals(&analysis, &followed);
         analysis.fatal_line = find_fatal_line(&analysis);
-        analysis.last_inputs = find_last_inputs(&analysis);
-        let mut landmarks = analysis.triggers.clone();
-        landmarks.extend(analysis.arrivals.iter().chain(&analysis.fatal_line).chain(&analysis.last_inputs));
+        let landmarks = analysis.arrivals.iter().chain(&analysis.fatal_line).copied().collect();
         analysis.repeats = find_repeats(&analysis, &landmarks);
+        analysis.steps = Steps::new(&analysis);
+        analysis.causes = rank_causes(&analysis, &analysis.steps);
+        // The repeat that has caused something needs a row of its own.
+        let messages =
+            analysis.causes.iter().filter(|cause| matches!(entries[**cause].event, Event::Message(..)));
+        analysis.repeats.split_at(messages.copied());
         for (position, Entry { event, .. }) in entries.iter().enumerate() {
             analysis.total.add(event, 1);
             let receiver = match *event {
@@ -312,6 +325,15 @@ impl<'a> Analysis<'a> {
         }
     }
 
+    /// Iterates over the positions of the crash with its losses, or the pause, that ends at `position`.
+    pub(super) fn list_outage_before(&self, node: NodeId, position: usize) -> impl Iterator<Item = usize> {
+        let lives = &self.lives[&node];
+        let earlier = lives[..lives.partition_point(|(at, _)| *at < position)].iter().rev();
+        earlier
+            .take_while(|(_, life)| !matches!(life, Life::Starts | Life::Restarts | Life::Resumes))
+            .map(|(at, _)| *at)
+    }
+
     /// Returns the position at which a node first goes down after `time`.
     pub fn next_outage(&self, node: NodeId, time: Time) -> Option<usize> {
         let lives = self.lives.get(&node)?;
@@ -420,10 +442,16 @@ fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request
                     node,
                     access,
                     invoke: position,
+                    arrival: None,
                     end: None,
                     role: Role::Other,
                     cited: None,
                 });
+            }
+            Event::Arrives { operation, .. } => {
+                if let Some(index) = sent.get(&operation).and_then(|indices| indices.last()) {
+                    requests[*index].arrival.get_or_insert(position);
+                }
             }
             Event::Ends { operation, .. } => {
                 if let Some(index) = sent.get(&operation).and_then(|indices| indices.last()) {
@@ -511,14 +539,26 @@ fn find_differing_writes<'a>(writes: Vec<&'a Request>, texts: &Texts, focus: &Fo
     writes.into_iter().rev().filter(differs).take(FEW_WRITES).collect()
 }
 
-fn find_triggers(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexSet<usize> {
-    let mut inputs: IndexMap<(NodeId, EventKind), Vec<Option<usize>>> = IndexMap::default();
-    for (position, entry) in entries.iter().enumerate() {
-        if let Event::Note(node, Note::Log) = entry.event {
-            inputs.entry((node, texts.at(position).template)).or_default().push(origins[position].input);
-        }
+fn count_changes(entries: &[Entry]) -> IndexMap<u64, usize> {
+    let mut counts = IndexMap::default();
+    for change in entries.iter().flat_map(|entry| &entry.changes) {
+        *counts.entry(change.kind).or_default() += 1;
     }
-    inputs.into_values().filter(|inputs| inputs.len() <= FEW).flatten().flatten().collect()
+    counts
+}
+
+fn find_overtaken(entries: &[Entry]) -> IndexSet<usize> {
+    let mut latest_sends: IndexMap<(NodeId, NodeId), Time> = IndexMap::default();
+    let mut overtaken = IndexSet::default();
+    for (position, entry) in entries.iter().enumerate() {
+        let Event::Message(envelope, Fate::Delivered) = entry.event else { continue };
+        let latest = latest_sends.entry((envelope.src, envelope.dst)).or_insert(envelope.sent);
+        if envelope.sent < *latest {
+            overtaken.insert(position);
+        }
+        *latest = envelope.sent.max(*latest);
+    }
+    overtaken
 }
 
 fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {

@@ -1,87 +1,164 @@
-//! What caused each event: the input that its node was handling, and the chain of events that this input
-//! belongs to.
+//! Goes back from a failure to the steps that have led to it, the nearest first.
 //!
-//! A run has no event for sending, and a program's threads are not visible. So an effect is attributed to the
-//! latest input of its node, if that input is recent, and otherwise to a timer.
+//! A step has two sorts of causes: the step that has sent its input, and the earlier steps that have made the
+//! state of its node. Much of that state cannot be seen, so the latest step of each kind stands for it. Each
+//! link has a length, which grows with the frequency of the cause and with its age. So an election is nearer
+//! than the hundredth append. The lengths were tuned on the failures in `benches/bugs/failures`.
 
-use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
-use crate::base::hash::IndexMap;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+use super::analysis::{Analysis, Role};
+use super::steps::{Influence, Step, Steps};
+use super::timeline::{Event, Note};
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
+use crate::base::sort::ColdSort as _;
 
-/// An effect counts as the result of an input for this long.
-/// In virtual time it is usually immediate, but a client may connect first.
-const REACTION_TIME: Span = Span::from_millis(5);
+/// Maximum number of steps that are visited.
+const MAX_STEPS: usize = 200;
+/// Maximum distance of a shown event. A small failure gets a small diagram, whatever room there is.
+const MAX_DISTANCE: u32 = 24;
+/// The length of the link from a message to the step that has sent it. A direct chain comes before all else.
+const SENT: u32 = 1;
+/// The length of the shortest link to an earlier step of the same node, and the unit of other additions.
+const EARLIER: u32 = 3;
 
-/// The place of an event among causes and effects. Events are given by their positions in the timeline.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Origin {
-    /// The input that caused the event. `None` for the effects of timers, and for what comes from outside.
-    pub(super) input: Option<usize>,
-    /// The first event of the chain: a request, a start, or an effect of a timer.
-    pub(super) chain: usize,
-    /// The number of causes between the first event and this one.
-    pub(super) depth: u32,
+/// A step, by its index, with its distance from a later one or from the failure.
+pub(super) type Link = (usize, u32);
+
+/// Returns the length that a number of alike or later events adds: two for each doubling.
+fn weigh(count: usize) -> u32 {
+    (count as u64).max(1).saturating_pow(2).ilog2()
 }
 
-/// Returns the origin of each entry.
-pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
-    let mut origins: Vec<Origin> = Vec::with_capacity(entries.len());
-    let mut inputs: IndexMap<NodeId, Vec<(Time, usize)>> = IndexMap::default();
-    let mut timers: IndexMap<(NodeId, Time), usize> = IndexMap::default();
-    let mut invokes: IndexMap<usize, usize> = IndexMap::default();
-    for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
-        let first = Origin { input: None, chain: position, depth: 0 };
-        let after = |input: usize| {
-            let Origin { chain, depth, .. } = origins[input];
-            Origin { input: Some(input), chain, depth: depth + 1 }
-        };
-        let latest_input = |node: NodeId, time: Time| {
-            let inputs = inputs.get(&node)?;
-            inputs[..inputs.partition_point(|(at, _)| *at <= time)].last().copied()
-        };
-        let mut effect_of = |node: NodeId, time: Time| match latest_input(node, time) {
-            Some((at, input)) if time.since(at) <= REACTION_TIME => after(input),
-            Some(_) | None => Origin { chain: *timers.entry((node, time)).or_insert(position), ..first },
-        };
-        let (origin, receiver) = match *event {
-            Event::FaultBegins(..) | Event::FaultEnds(_) | Event::Deviates(_) => (first, None),
-            Event::Life(node, Life::Starts | Life::Restarts | Life::Resumes) => (first, Some(node)),
-            Event::Life(..) => (first, None),
-            Event::Invoke { operation, .. } => {
-                invokes.insert(operation, position);
-                (first, None)
-            }
-            Event::Arrives { operation, node } => {
-                (invokes.get(&operation).map_or(first, |invoke| after(*invoke)), Some(node))
-            }
-            Event::Ends { node, outcome: Outcome::Ok | Outcome::Error(_), .. } => {
-                (effect_of(node, *at), None)
-            }
-            Event::Ends { .. } => (first, None),
-            Event::Message(envelope, fate) => {
-                (effect_of(envelope.src, envelope.sent), (fate == Fate::Delivered).then_some(envelope.dst))
-            }
-            Event::Note(
-                node,
-                Note::Log
-                | Note::Emits
-                | Note::BeginsSync
-                | Note::Stalls(_)
-                | Note::File { .. }
-                | Note::Split
-                | Note::Waits,
-            ) => (effect_of(node, *at), None),
-            // These continue what the node was doing, however long the service or the disk takes.
-            Event::Note(node, note) => {
-                let origin = latest_input(node, *at).map_or(first, |(_, input)| after(input));
-                (origin, matches!(note, Note::Told(_) | Note::HasSynced).then_some(node))
-            }
-        };
-        origins.push(origin);
-        if let Some(node) = receiver {
-            inputs.entry(node).or_default().push((*at, position));
+/// Returns the positions of the inputs and notes of the steps that have led to the failure, the nearest first.
+pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
+    let Analysis { entries, texts, .. } = analysis;
+    let is_note = |position: &usize| matches!(entries[*position].event, Event::Note(..));
+    let mut note_counts: IndexMap<u64, usize> = IndexMap::default();
+    for position in (0..entries.len()).filter(is_note) {
+        *note_counts.entry(texts.at(position).outline).or_default() += 1;
+    }
+
+    let mut events = Vec::new();
+    for (index, distance) in walk_back(steps, list_starts(analysis, steps)) {
+        let step = &steps.list[index];
+        // What happens to other values says nothing about a lost one.
+        if !analysis.values.is_empty() && serves_other_request(analysis, step) {
+            continue;
+        }
+        for note in step.effects.iter().copied().filter(is_note) {
+            events.push((distance + weigh(note_counts[&texts.at(note).outline]), note));
+        }
+        let Some(input) = step.input else { continue };
+        let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
+        if !is_timer || distance == 0 {
+            events.push((distance, input));
+        } else if !entries[input].changes.is_empty() {
+            // The messages of a timer usually say what it has changed.
+            events.push((distance + if step.effects.is_empty() { 0 } else { 2 * EARLIER }, input));
         }
     }
-    origins
+    events.retain(|(distance, _)| *distance <= MAX_DISTANCE);
+    events.cold_sort_by_key(|(distance, _)| *distance);
+    events.into_iter().map(|(_, position)| position).collect()
+}
+
+/// Returns the nearest steps with their distances, by Dijkstra's algorithm. Of equal ones, the later leads.
+fn walk_back(steps: &Steps, starts: Vec<Link>) -> IndexMap<usize, u32> {
+    let mut queue: BinaryHeap<_> =
+        starts.into_iter().map(|(index, length)| (Reverse(length), index)).collect();
+    let mut distances = IndexMap::default();
+    while distances.len() < MAX_STEPS
+        && let Some((Reverse(distance), index)) = queue.pop()
+    {
+        if !distances.contains_key(&index) {
+            distances.insert(index, distance);
+            let causes = list_causes(steps, index);
+            queue.extend(causes.into_iter().map(|(cause, length)| (Reverse(distance + length), cause)));
+        }
+    }
+    distances
+}
+
+/// Returns the direct causes of a step. The one that has sent its input comes first.
+pub(super) fn list_causes(steps: &Steps, index: usize) -> Vec<Link> {
+    let step = &steps.list[index];
+    let mut causes = Vec::new();
+    if let Some(sender) = step.sender {
+        // Otherwise an endless exchange of the same two messages would fill the diagram.
+        let is_echo = steps.list[sender].is_routine && steps.list[sender].sender.is_some();
+        causes.push((sender, if is_echo { SENT + EARLIER } else { SENT }));
+    }
+    if !step.is_drop {
+        causes.extend(list_earlier(steps, step.node, index));
+    }
+    causes
+}
+
+/// Returns the steps that have made the state which a node has before the step at `index`.
+fn list_earlier(steps: &Steps, node: NodeId, index: usize) -> Vec<Link> {
+    let to_link = |(cause, age): (usize, usize)| {
+        let step = &steps.list[cause];
+        let base = match step.influence {
+            Influence::Changes => EARLIER,
+            Influence::Acts => 2 * EARLIER,
+            Influence::Unseen => 3 * EARLIER,
+        };
+        (cause, base + weigh(step.frequency) + weigh(1 + age))
+    };
+    steps.list_latest(node, index).map(to_link).collect()
+}
+
+/// Returns the steps at which the failure shows, or may have begun.
+fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
+    let Analysis { entries, requests, focus, cluster, .. } = analysis;
+    let responses =
+        requests.iter().filter(|request| request.role >= Role::Cited).filter_map(|request| request.end);
+    let effects = responses.chain(analysis.fatal_line).filter_map(|effect| steps.find_by_effect(effect));
+    let mut starts: Vec<Link> =
+        effects.chain(find_failing_step(analysis, steps)).map(|step| (step, 0)).collect();
+
+    let arrivals = analysis.arrivals.iter().filter_map(|arrival| steps.find_by_input(*arrival));
+    starts.extend(arrivals.map(|step| (step, EARLIER)));
+
+    // The damage of a setback may show much later, when its node has taken many other steps.
+    for (index, step) in steps.list.iter().enumerate() {
+        let changes = step.input.iter().flat_map(|input| &entries[*input].changes);
+        let counts =
+            changes.filter(|change| change.is_setback).map(|change| analysis.change_counts[&change.kind]);
+        starts.extend(counts.min().map(|count| (index, EARLIER + weigh(count))));
+    }
+
+    // The failure may be in the last state of any node: there are two leaders, or a sender has given up.
+    let has_wrong_answer =
+        focus.offending.is_some() && focus.values.is_empty() && analysis.first_unanswered().is_none();
+    let concerned = &focus.nodes[..focus.nodes.len().min(2)];
+    for node in IndexSet::from_iter(concerned.iter().chain(cluster)) {
+        let mut distance = if has_wrong_answer { 2 * EARLIER } else { 0 };
+        if !concerned.contains(node) {
+            distance += weigh(cluster.len() - 1);
+        }
+        let latest = list_earlier(steps, *node, steps.list.len());
+        starts.extend(latest.into_iter().map(|(step, length)| (step, distance + length)));
+    }
+    starts
+}
+
+/// Returns whether the chain of messages to a step begins with a request that does not matter.
+fn serves_other_request(analysis: &Analysis<'_>, step: &Step) -> bool {
+    let Some(input) = step.input else { return false };
+    let first = analysis.origins[input].chain;
+    let request = analysis.requests.binary_search_by_key(&first, |request| request.invoke);
+    request.is_ok_and(|index| analysis.requests[index].role == Role::Other)
+}
+
+/// Returns the step that has broken an invariant, has panicked, or has emitted a wrong event.
+fn find_failing_step(analysis: &Analysis<'_>, steps: &Steps) -> Option<usize> {
+    let focus = analysis.focus;
+    focus.problem.as_ref()?;
+    steps.list.iter().rposition(|step| {
+        focus.nodes.first() == Some(&step.node) && !step.is_drop && Some(step.at) == focus.until
+    })
 }

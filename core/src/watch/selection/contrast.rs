@@ -18,11 +18,8 @@ const START_TIME: Span = Span::from_secs(1);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Novelty {
     Kind,
-    /// Other words in a message of a known kind, such as "granted false".
-    Wording,
     Duplicate,
     Late,
-    Dropped,
     /// Its node has the kind for the first time, as a new leader does, or more often than it should have a
     /// rare one.
     Count,
@@ -30,8 +27,6 @@ pub(super) enum Novelty {
 
 pub(super) struct Contrast {
     pub(super) novelties: Vec<Option<Novelty>>,
-    /// For each message that has been delivered before, the position of its first copy.
-    pub(super) originals: IndexMap<usize, usize>,
     /// The positions of the lines that any start prints.
     pub(super) banners: IndexSet<usize>,
 }
@@ -50,7 +45,7 @@ impl Contrast {
         let mut known = IndexSet::default();
         for_each_feature(passing.0, &passing.1, usual_latency, |_, feature| _ = known.insert(feature));
         let mut novelties = vec![None; entries.len()];
-        let originals = for_each_feature(entries, texts, usual_latency, |position, feature| {
+        for_each_feature(entries, texts, usual_latency, |position, feature| {
             if position < first_disturbance {
                 known.insert(feature);
             } else if !known.contains(&feature) {
@@ -58,56 +53,46 @@ impl Contrast {
             }
         });
         let banners = find_banners(entries, texts, &[passing, restarted]);
-        Contrast { novelties, originals, banners }
+        Contrast { novelties, banners }
     }
 }
 
 /// Reports each way in which an event could be new, with a hash, the most telling first.
-/// Returns the first copies of duplicates.
 fn for_each_feature(
     entries: &[Entry],
     texts: &Texts,
     usual_latency: Span,
     mut report: impl FnMut(usize, (Novelty, u64)),
-) -> IndexMap<usize, usize> {
-    let (mut counts, mut delivered, mut originals) =
-        (IndexMap::default(), IndexMap::default(), IndexMap::default());
+) {
+    let mut counts = IndexMap::default();
+    let mut delivered = IndexSet::default();
     for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
         let text = texts.at(position);
         let kind = hash_of(&text.kind);
         match *event {
             Event::Ends { outcome, .. } if outcome != Outcome::Ok => {
                 report(position, (Novelty::Kind, hash_of(&(outcome, kind))));
-                continue;
             }
             Event::Note(_, Note::File { syncs, .. }) => {
                 report(position, (Novelty::Kind, hash_of(&(syncs, kind))));
-                continue;
             }
-            Event::Message(..) | Event::Note(..) => {}
-            _ => continue,
+            Event::Note(node, _) => {
+                report(position, (Novelty::Kind, hash_of(&text.template)));
+                let count: &mut usize = counts.entry((node, kind)).or_default();
+                report(position, (Novelty::Count, hash_of(&(node, kind, *count))));
+                *count = FEW.min(*count + 1);
+            }
+            Event::Message(envelope, Fate::Delivered) => {
+                if !delivered.insert((envelope.src, envelope.dst, text.hash)) && !text.numbers.is_empty() {
+                    report(position, (Novelty::Duplicate, kind));
+                }
+                if at.since(envelope.sent) > usual_latency {
+                    report(position, (Novelty::Late, kind));
+                }
+            }
+            _ => {}
         }
-        report(position, (Novelty::Kind, kind));
-        report(position, (Novelty::Wording, hash_of(&text.template)));
-        if let Event::Message(envelope, fate) = *event {
-            if fate != Fate::Delivered {
-                report(position, (Novelty::Dropped, kind));
-                continue;
-            }
-            let first = *delivered.entry((envelope.src, envelope.dst, text.hash)).or_insert(position);
-            if first != position && !text.numbers.is_empty() {
-                originals.insert(position, first);
-                report(position, (Novelty::Duplicate, kind));
-            }
-            if at.since(envelope.sent) > usual_latency {
-                report(position, (Novelty::Late, kind));
-            }
-        }
-        let count: &mut usize = counts.entry((event.actor(), kind)).or_default();
-        report(position, (Novelty::Count, hash_of(&(event.actor(), kind, *count))));
-        *count = FEW.min(*count + 1);
     }
-    originals
 }
 
 /// A start of a node, with the positions of the lines that it logs.

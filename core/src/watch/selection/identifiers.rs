@@ -4,8 +4,8 @@
 //! timer, and the messages of two requests can arrive in the same instant.
 
 use super::analysis::Request;
-use super::causes::Origin;
 use super::event_kind::has_digit;
+use super::origins::Origin;
 use super::texts::Texts;
 use super::timeline::{Entry, Event};
 use crate::base::hash::{IndexMap, hash_of};

@@ -43,6 +43,25 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
+    /// Lets a series begin at each of these positions.
+    pub(super) fn split_at(&mut self, positions: impl Iterator<Item = usize>) {
+        let firsts: IndexSet<usize> = positions.collect();
+        let mut parts: Vec<Series> = Vec::new();
+        for series in &self.series {
+            for position in self.list_members(series) {
+                match parts.last_mut() {
+                    Some(part) if position != series.position && !firsts.contains(&position) => {
+                        part.count += 1
+                    }
+                    Some(_) | None => parts.push(Series { position, count: 1, ..*series }),
+                }
+            }
+        }
+        parts.cold_sort_by_key(|series| series.position);
+        self.series = parts;
+        self.next.retain(|_, next| !firsts.contains(next));
+    }
+
     /// Iterates over the positions of the events of a series.
     pub(super) fn list_members(&self, series: &Series) -> impl Iterator<Item = usize> + use<'_> {
         std::iter::successors(Some(series.position), |position| self.next.get(position).copied())
@@ -140,6 +159,12 @@ fn split_stream(
         let is_equal = texts.at(pair[0]).hash == texts.at(pair[1]).hash;
         let is_own_story = match (old_request, request) {
             _ if landmarks.contains(&pair[1]) || is_late != was_late => true,
+            _ if pair.iter().any(|position| {
+                !entries[*position].changes.is_empty() || analysis.overtaken.contains(position)
+            }) =>
+            {
+                true
+            }
             _ if landmarks.contains(&series.position) && !is_equal => true,
             _ if pace.is_on_schedule(index) && series.is_on_schedule => false,
             _ if (is_late || is_duplicate) && (!is_equal || novelties[pair[0]] != novelties[pair[1]]) => true,

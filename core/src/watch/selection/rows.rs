@@ -7,6 +7,7 @@
 use super::analysis::{Analysis, FaultPeriod, Request, Role};
 use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
 use super::candidates::{Candidate, Subject};
+use super::changes::summarize_changes;
 use super::choice::SMALL_CLUSTER;
 use super::contrast::Novelty;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
@@ -16,7 +17,7 @@ use super::log_lines::is_of_client;
 use super::repeats::Series;
 use super::timeline::{Event, Fate, Life, Note, Outcome};
 use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
-use crate::base::hash::IndexSet;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rounded::{TimeFormat, format_span};
 use crate::base::sort::ColdSort as _;
@@ -194,6 +195,7 @@ fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
             let input = |series: &Series| analysis.origins[series.position].input;
             a == b && row.len() == 1 && input(asked) == input(told)
         }
+        (Subject::Note(_, Note::Timer, _), _) => false,
         (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,
         (Subject::Messages(a), Subject::Messages(b)) => {
             let (to, fate) = (
@@ -371,7 +373,7 @@ impl<'a> RowWriter<'a> {
                 let is_message = matches!(items[0].candidate.subject, Subject::Messages(_));
                 let last = items[if is_message { 0 } else { items.len() - 1 }].position;
                 rows.push(PlacedRow {
-                    row: self.row(items),
+                    row: Row { change: self.describe_changes(items), ..self.row(items) },
                     first: items[0].position,
                     last,
                     until: self.analysis.entries[last].at,
@@ -396,6 +398,7 @@ impl<'a> RowWriter<'a> {
             shape,
             label,
             remark: remarks.join(", "),
+            change: String::new(),
             operation: None,
             is_offending: false,
             is_fatal_line: false,
@@ -430,6 +433,32 @@ impl<'a> RowWriter<'a> {
         };
         let shape = Shape::Marks(mark, Vec::from_iter(lane));
         Some(Row { at, is_offending: true, ..self.new_row(last, shape, Label::plain(text), &[]) })
+    }
+
+    /// Says what the inputs of a row have changed, and names the nodes if it has several.
+    fn describe_changes(&self, items: &[Item<'_>]) -> String {
+        let analysis = self.analysis;
+        let mut nodes_by_text: IndexMap<String, Vec<NodeId>> = IndexMap::default();
+        let mut receivers = IndexSet::default();
+        for item in items {
+            let input = match item.candidate.subject {
+                Subject::Request(index) if analysis.requests[index].invoke == item.position => {
+                    analysis.requests[index].arrival
+                }
+                _ => Some(item.position),
+            };
+            let Some(entry) = input.map(|input| &analysis.entries[input]) else { continue };
+            receivers.extend(entry.event.receiver());
+            if !entry.changes.is_empty() {
+                let text = summarize_changes(&entry.changes, &analysis.change_counts);
+                nodes_by_text.entry(text).or_default().extend(entry.event.receiver());
+            }
+        }
+        let describe = |(text, mut nodes): (String, Vec<NodeId>)| {
+            nodes.sort_unstable();
+            if receivers.len() == 1 { text } else { format!("{}: {text}", NodeSet::from_nodes(nodes)) }
+        };
+        Vec::from_iter(nodes_by_text.into_iter().map(describe)).join("; ")
     }
 
     fn row(&mut self, items: &[Item<'_>]) -> Row {
@@ -595,6 +624,8 @@ impl<'a> RowWriter<'a> {
         let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
         let describe_loss = |position: usize| match &self.analysis.list_losses(position)[..] {
             [] => verb(Life::LosesWrites).to_owned(),
+            // The change at the restart says which.
+            _ if self.has_change_at_restart(node, position) => verb(Life::LosesWrites).to_owned(),
             losses => format!("loses {}", printable(&summarize_losses(losses.iter().copied()))),
         };
         let is_one_loss = life == Life::LosesWrites && nodes.len() == 1;
@@ -632,6 +663,13 @@ impl<'a> RowWriter<'a> {
             Label::plain(text),
             &[],
         )
+    }
+
+    /// Returns whether a row shows how a node that goes down at this position is changed at its restart.
+    fn has_change_at_restart(&self, node: NodeId, position: usize) -> bool {
+        let restart = self.analysis.recovery_after(node, position);
+        restart
+            .is_some_and(|at| self.positions.contains(&at) && !self.analysis.entries[at].changes.is_empty())
     }
 
     /// Returns whether it is a `kill` that takes the node down at this position.
@@ -681,7 +719,8 @@ impl<'a> RowWriter<'a> {
             Note::MissesAnswer(service) => {
                 label.head = format!("misses the answer of {}: {}", service.name(), label.head);
             }
-            Note::Log
+            Note::Timer
+            | Note::Log
             | Note::Emits
             | Note::BeginsSync
             | Note::HasSynced
@@ -798,7 +837,11 @@ impl<'a> RowWriter<'a> {
         if is_known && items.iter().all(is_duplicate) {
             remarks.push("again".to_owned());
         }
-        if analysis.is_late(position) {
+        let is_overtaken = items.iter().all(|item| analysis.overtaken.contains(&item.position));
+        if is_overtaken {
+            remarks.push("overtaken".to_owned());
+        }
+        if is_overtaken || analysis.is_late(position) {
             let verb = if fold.count > 1 { "first sent" } else { "sent" };
             remarks.push(format!("{verb} at {}", self.format.format(message(analysis, position).0.sent)));
         }

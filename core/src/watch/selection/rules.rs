@@ -1,8 +1,8 @@
 //! The rules that propose the rows of a diagram. Each returns a list of candidates, the most telling first.
 //!
-//! No rule has a weight. What the faults have hit and what the neighbour lacks come first, and
-//! then what belongs to the cited requests. Where a
-//! rule has a choice, it prefers what is close to those requests.
+//! Messages come from the causes of the failure, and from the copies of a followed value. The other rules are
+//! for what programs do beside messages: they log, use files and stall. Where such a rule has a choice, it
+//! prefers what is close to the cited requests.
 
 use std::hash::Hash;
 
@@ -17,9 +17,9 @@ use crate::base::hash::IndexMap;
 use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 
-mod impacts;
+mod disks;
 
-use impacts::{Impact, find_lost_on_purpose};
+use disks::list_disk_steps;
 
 /// This many faults are shown before anything else.
 const FIRST_FAULTS: usize = 4;
@@ -35,7 +35,7 @@ pub struct Proposals<'a> {
     /// The requests that prove the problem.
     pub cited: List<'a>,
     pub faults: List<'a>,
-    /// What is unusual, what belongs to the cited requests, and context.
+    /// The causes and what is unusual, context, and the ends of faults.
     pub stages: [List<'a>; 3],
     pub rest: List<'a>,
 }
@@ -44,36 +44,25 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
     let rules = Rules::new(analysis, candidates);
     let mut faults = rules.faults();
     let other_faults = faults.split_off(FIRST_FAULTS.min(faults.len())).concat();
-    let faults = [faults.concat(), find_lost_on_purpose(&rules), rules.hang()].concat();
-    let impacts: Vec<Impact<'_, 'a>> = faults.iter().filter_map(|fault| Impact::new(&rules, fault)).collect();
-    let victims = in_turns(impacts.iter().map(Impact::list_victims));
+    let faults = [faults.concat(), rules.hang()].concat();
     let arrivals = rules.at_positions(&analysis.arrivals);
-    let last_steps = rules.at_positions(analysis.fatal_line.iter().chain(&analysis.last_inputs));
     let (lines, more_lines) = rules.new_kinds(is_line);
-    let (others, more_others) = rules.new_kinds(|candidate| !is_line(candidate));
-    let news = in_turns([lines.clone(), others.clone(), victims.clone()]);
+    let (notes, _) = rules.new_kinds(|candidate| {
+        matches!(candidate.subject, Subject::Note(_, note, _) if !matches!(note, Note::Log | Note::Timer | Note::Emits))
+    });
     let stages = [
         in_turns([
-            in_turns(impacts.iter().map(Impact::list_disk_steps)),
-            last_steps,
+            in_turns(faults.iter().map(|fault| list_disk_steps(&rules, fault))),
+            rules.at_positions(&analysis.fatal_line),
             lines,
-            others,
-            in_turns([victims, in_turns(impacts.iter().map(Impact::list_hit_steps))]),
+            notes,
+            rules.causes(),
             rules.stalls(),
-            rules.suspects(),
+            rules.carriers(),
             if analysis.focus.is_check { arrivals.clone() } else { Vec::new() },
         ]),
-        in_turns([
-            rules.carriers(),
-            rules.causes_and_effects(&news),
-            in_turns(impacts.iter().map(Impact::list_reactions)),
-            rules.own_work(|candidate| matches!(candidate.subject, Subject::Note(..))),
-            in_turns([more_lines, more_others]),
-            rules.rare_lines(),
-            rules.last_words(),
-            in_turns([rules.related_requests(), other_faults]),
-        ]),
-        in_turns([rules.own_work(|_| true), rules.ends_of(&faults)]),
+        in_turns([rules.suspects(), more_lines, rules.rare_lines(), other_faults, rules.related_requests()]),
+        rules.ends_of(&faults),
     ];
     // A check may be about anything, so its arrivals take turns with other rules.
     // Those for a judge come first.
@@ -177,18 +166,30 @@ impl<'a> Rules<'a> {
         in_turns(group_by(list, |candidate| self.analysis.texts.at(candidate.position).kind))
     }
 
-    fn is_trigger(&self, candidate: &Candidate) -> bool {
-        candidate.series().iter().any(|series| self.analysis.triggers.contains(&series.position))
+    /// Returns what is new about a candidate.
+    fn novelty(&self, candidate: &Candidate) -> Option<Novelty> {
+        let novelties = &self.analysis.contrast.novelties;
+        candidate.series().iter().filter_map(|series| novelties[series.position]).min()
     }
 
-    /// Returns what is new about a candidate. The cause of a rare line counts as new, too.
-    fn novelty(&self, candidate: &Candidate) -> Option<Novelty> {
-        let Analysis { contrast, first_disturbance, .. } = self.analysis;
-        let novelty =
-            candidate.series().iter().filter_map(|series| contrast.novelties[series.position]).min();
-        novelty
-            .or((self.is_trigger(candidate) && candidate.position > *first_disturbance)
-                .then_some(Novelty::Count))
+    /// Returns what has led to the failure, the nearest first.
+    fn causes(&self) -> List<'a> {
+        let Analysis { entries, origins, causes, .. } = self.analysis;
+        let mut positions = Vec::new();
+        for &position in causes {
+            match entries[position].event {
+                Event::Arrives { .. } => positions.extend(origins[position].input),
+                // The row of an outage says when it ends.
+                Event::Life(node, _) => {
+                    positions.extend(self.analysis.list_outage_before(node, position));
+                    positions.extend((!entries[position].changes.is_empty()).then_some(position));
+                }
+                _ => positions.push(position),
+            }
+        }
+        let mut list = self.at_positions(&positions);
+        list.retain(|candidate| candidate.series().is_empty() || self.is_telling(candidate));
+        list
     }
 
     /// Returns the role of the request that a candidate serves.
@@ -208,7 +209,11 @@ impl<'a> Rules<'a> {
             Subject::Note(_, Note::Emits, _) if analysis.focus.cited.is_empty() => {
                 words(&analysis.texts.at(position).label.to_string()).any(is_named)
             }
-            Subject::Note(_, Note::File { .. } | Note::Waits | Note::Stalls(_) | Note::Split, _) => false,
+            Subject::Note(
+                _,
+                Note::Timer | Note::File { .. } | Note::Waits | Note::Stalls(_) | Note::Split,
+                _,
+            ) => false,
             Subject::Note(..) | Subject::Messages(_) => {
                 analysis.has_mention(position)
                     || analysis
@@ -288,7 +293,7 @@ impl<'a> Rules<'a> {
             // What names only other requests belongs to another story, however alarming it sounds.
             let is_foreign = !is_tied(candidate) && self.analysis.named_request(candidate.position).is_some();
             let is_loud = is_line(candidate) && is_loud(&self.entry(candidate).body);
-            (is_foreign, !is_loud, !is_tied(candidate), !self.is_trigger(candidate), self.novelty(candidate))
+            (is_foreign, !is_loud, !is_tied(candidate), self.novelty(candidate))
         });
         let mut groups =
             group_by(list, |candidate| (texts.at(candidate.position).template, self.novelty(candidate)));
@@ -299,45 +304,9 @@ impl<'a> Rules<'a> {
             Subject::Note(node, Note::File { .. } | Note::Split, _) => Ok((node, None)),
             _ => Err(candidate.position),
         });
-        // One lost heartbeat says as much as the next, and a message with other values nothing about the
-        // followed ones.
-        let is_more = |next: &&Candidate| match &next.subject {
-            Subject::Messages(copies) => {
-                self.novelty(next) < Some(Novelty::Dropped)
-                    && !copies[0].is_on_schedule
-                    && self.analysis.values.is_empty()
-            }
-            _ => is_line(next),
-        };
-        groups.retain(|group| group.first().is_some_and(is_more));
+        groups.retain(|group| !group.is_empty());
         // Without a neighbour, all that the cited requests cause is new, so it takes turns with the rest.
         (in_turns(group_by(in_turns(bursts), is_tied)), in_turns(groups))
-    }
-
-    /// Returns the input that caused each of these events, the first copy of a duplicate, and what each has
-    /// caused.
-    fn causes_and_effects(&self, news: &[&'a Candidate]) -> List<'a> {
-        let Analysis { origins, contrast, .. } = self.analysis;
-        let mut effects: IndexMap<usize, List<'a>> = IndexMap::default();
-        for candidate in
-            self.all.iter().filter(|candidate| candidate.series().iter().any(|series| !series.is_on_schedule))
-        {
-            effects
-                .entry(origins[candidate.position].input.unwrap_or(usize::MAX))
-                .or_default()
-                .push(candidate);
-        }
-        in_turns(news.iter().filter(|candidate| self.novelty(candidate) != Some(Novelty::Dropped)).map(
-            |candidate| {
-                let is_duplicate = self.novelty(candidate) == Some(Novelty::Duplicate);
-                let original = contrast.originals.get(&candidate.position).copied().filter(|_| is_duplicate);
-                let causes = original.into_iter().chain(origins[candidate.position].input);
-                let causes = causes.filter_map(|position| self.by_position.get(&position));
-                let effects =
-                    candidate.series().iter().filter_map(|series| effects.get(&series.position)).flatten();
-                causes.chain(effects).copied().filter(|other| self.is_telling(other)).take(FEW).collect()
-            },
-        ))
     }
 
     /// Returns the stalls during which a node crashes, or gets an input while a request that matters is
@@ -375,26 +344,24 @@ impl<'a> Rules<'a> {
         in_turns([self.requests(|request| request.role == Role::Suspect), reads])
     }
 
-    /// Returns what carries a value or an id of the requests that matter, or keeps a value from the offending
-    /// node.
+    /// Returns what carries a value or an id of the requests that matter, first where its copies have ended.
+    /// A few messages that keep the value from the offending node take turns with these.
     fn carriers(&self) -> List<'a> {
-        let is_to_offender =
-            |candidate: &Candidate| candidate.nodes.get(1) == self.analysis.focus.nodes.first();
-        let mut list = self.filter(|candidate| {
-            self.is_carrier(candidate)
-                || (is_to_offender(candidate) && self.analysis.withholds_value(candidate.position))
+        let Analysis { entries, focus, .. } = self.analysis;
+        let is_to_offender = |candidate: &Candidate| candidate.nodes.get(1) == focus.nodes.first();
+        let is_dropped = |candidate: &Candidate| {
+            let mut events = candidate.series().iter().map(|copy| &entries[copy.position].event);
+            events.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
+        };
+        let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
+        carriers.cold_sort_by_key(|candidate| {
+            (!is_to_offender(candidate), !is_dropped(candidate), self.novelty(candidate).is_none())
         });
-        list.cold_sort_by_key(|candidate| (!is_to_offender(candidate), self.novelty(candidate).is_none()));
-        self.vary(list)
-    }
 
-    /// Returns the messages and notes that serve the requests that matter.
-    fn own_work(&self, is_wanted: impl Fn(&Candidate) -> bool) -> List<'a> {
-        let mut list = self.filter(|candidate| {
-            is_wanted(candidate) && self.role(candidate) > Role::Other && self.is_telling(candidate)
+        let withholders = self.filter(|candidate| {
+            is_to_offender(candidate) && self.analysis.withholds_value(candidate.position)
         });
-        list.cold_sort_by_key(|candidate| std::cmp::Reverse(self.role(candidate)));
-        self.vary(list)
+        in_turns([self.vary(carriers), self.vary(withholders).into_iter().take(FEW).collect()])
     }
 
     /// Returns the log lines of which the run has few.
@@ -411,16 +378,6 @@ impl<'a> Rules<'a> {
         in_turns(kinds)
     }
 
-    /// Returns what the offending node does last, if no response shows what is wrong.
-    fn last_words(&self) -> List<'a> {
-        let Analysis { focus, .. } = self.analysis;
-        let has_wrong_answer = !focus.cited.is_empty() && self.analysis.first_unanswered().is_none();
-        self.vary(self.filter(|candidate| {
-            let is_of_offender = focus.nodes.first().is_none_or(|node| candidate.nodes.contains(node));
-            !has_wrong_answer && focus.values.is_empty() && is_of_offender && self.is_telling(candidate)
-        }))
-    }
-
     /// Returns the first request with each new outcome, and then the writes with the key of a cited request.
     fn related_requests(&self) -> List<'a> {
         let Analysis { requests, texts, entries, contrast, focus, .. } = self.analysis;
@@ -431,11 +388,8 @@ impl<'a> Rules<'a> {
         let has_no_effect = |end: usize| {
             matches!(entries[end].event, Event::Ends { outcome: Outcome::Error(_) | Outcome::Dropped, .. })
         };
-        let is_related = |request: &Request| {
-            request.is_write()
-                && key(request).is_some_and(|key| keys.contains(&key))
-                && !request.end.is_some_and(has_no_effect)
-        };
+        let is_related =
+            |request: &Request| request.is_write() && key(request).is_some_and(|key| keys.contains(&key));
         let is_small = requests.len() <= SMALL_RUN;
         let mut failed =
             self.requests(|request| request.end.is_some_and(|end| contrast.novelties[end].is_some()));
@@ -444,6 +398,7 @@ impl<'a> Rules<'a> {
             request.role < Role::Cited
                 && focus.values.is_empty()
                 && (is_small || focus.cited.is_empty() || is_related(request))
+                && !request.end.is_some_and(has_no_effect)
         });
         [failed, others].concat()
     }

@@ -28,6 +28,8 @@ pub struct Text {
     /// The kind of the whole label.
     /// For a message it is finer than `kind`, because it has the names and the words of the fields.
     pub template: EventKind,
+    /// The hash of its words outside of lists.
+    pub(super) outline: u64,
     /// The hash of all that is no number. Only texts with the same one can share a row.
     pub(super) frame: u64,
     pub(super) numbers: Vec<Number>,
@@ -75,7 +77,7 @@ impl Texts {
                 Event::Note(_, Note::HasSynced) => (Format::Plain, "has synced"),
                 Event::Note(_, Note::File { kind, .. }) => (Format::OfKind(kind), &**body),
                 Event::Note(_, Note::Split) => (Format::OfKind(EventKind::of_line("split")), &**body),
-                Event::Note(_, Note::Stalls(_) | Note::Waits)
+                Event::Note(_, Note::Timer | Note::Stalls(_) | Note::Waits)
                 | Event::Ends { outcome: Outcome::Error(_), .. } => (Format::Plain, &**body),
                 // A response is labelled only if it is shown, because it can be long.
                 Event::Ends { .. } => (Format::Plain, ""),
@@ -108,6 +110,7 @@ impl Text {
         };
         Text {
             hash: hash_of(&text),
+            outline: if format == Format::Json { hash_outline(&text) } else { hash_of(&template) },
             frame: hash_frame(&label),
             identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
             numbers: find_numbers(if content == Content::Words { &label.fields[1] } else { &text }),
@@ -117,6 +120,22 @@ impl Text {
             template,
         }
     }
+}
+
+/// Returns a hash of the words of a label, such as "vote granted false". Of a list it has only whether that is
+/// empty, so that the values in a message do not make it rare.
+fn hash_outline(label: &str) -> u64 {
+    let mut text = String::new();
+    let mut depth = 0_usize;
+    for character in label.replace("[]", " none").chars() {
+        match character {
+            '[' => depth += 1,
+            ']' => depth = depth.saturating_sub(1),
+            _ if depth == 0 => text.push(character),
+            _ => {}
+        }
+    }
+    hash_of(&EventKind::of_line(&text))
 }
 
 pub(super) fn find_numbers(text: &str) -> Vec<Number> {

@@ -6,13 +6,16 @@
 
 use rumormill_node::internal::is_log_file;
 
+use super::changes::Change;
 use super::contrast::{FEW, find_starts};
 use super::event_kind::EventKind;
+use super::handlers::Handlers;
 use super::{Focus, Tally};
-use crate::base::hash::IndexSet;
+use crate::base::hash::{IndexSet, hash_of};
 use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
+use crate::node::inspection::{InspectedState, Output};
 use crate::node::service::Service;
 use crate::node::wire::{JsonBody, Payload, SendFailure};
 use crate::sim::deviations::Deviation;
@@ -31,6 +34,8 @@ const MAX_TRAFFIC: usize = 100_000;
 const MAX_TEXT_BYTES: usize = 16 << 20;
 /// Number of messages and notes after each event of a cited operation that are not given up for newer ones.
 const PINNED_AFTER_CITED: usize = 500;
+/// Number of events before a failure that are kept of a long run, if its length is known.
+const WINDOW_EVENTS: u64 = 10_000;
 const MAX_ERROR_CHARS: usize = 200;
 /// Maximum length of a lost change of a node's state, in characters.
 const MAX_CHANGE_CHARS: usize = 60;
@@ -59,6 +64,12 @@ pub struct Timeline {
     down_nodes: IndexSet<NodeId>,
     /// The time and the node of the latest log line.
     last_line: Option<(Time, NodeId)>,
+    /// Messages and notes before the event with this serial number are kept only if they are pinned.
+    window_start: u64,
+    /// `None` unless the nodes are in Rust.
+    handlers: Option<Handlers>,
+    /// The node and the serial number of an input whose handler has not been seen yet.
+    open_input: Option<(NodeId, u64)>,
 }
 
 /// A number of messages and notes, and the length of their bodies.
@@ -70,7 +81,13 @@ struct Usage {
 
 impl Usage {
     fn add(&mut self, body: &str) {
-        (self.count, self.bytes) = (self.count + 1, self.bytes + body.len());
+        self.count += 1;
+        self.bytes += body.len();
+    }
+
+    fn remove(&mut self, body: &str) {
+        self.count -= 1;
+        self.bytes -= body.len();
     }
 
     /// Returns whether it is below one `share`th of the limits.
@@ -89,12 +106,25 @@ pub struct Entry {
     pub body: Box<str>,
     /// The paths of a file operation.
     pub(super) paths: Box<[String]>,
+    /// The serial number of the input whose handler has sent this message or response, if that is known.
+    pub(super) cause: Option<u64>,
+    /// What the handler of this input has changed.
+    pub(super) changes: Box<[Change]>,
     is_pinned: bool,
 }
 
 impl Entry {
     fn new(at: Time, serial: u64, event: Event, body: &str) -> Entry {
-        Entry { at, serial, event, body: body.into(), paths: Box::default(), is_pinned: false }
+        Entry {
+            at,
+            serial,
+            event,
+            body: body.into(),
+            paths: Box::default(),
+            cause: None,
+            changes: Box::default(),
+            is_pinned: false,
+        }
     }
 
     /// Returns whether this is an operation on a file that a loss names.
@@ -166,6 +196,8 @@ pub enum Fate {
 /// What happens at one node, apart from messages and requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Note {
+    /// A timer of a node in Rust fires, and its handler does something.
+    Timer,
     Log,
     Emits,
     Asks(Service),
@@ -205,6 +237,17 @@ impl Event {
         }
     }
 
+    /// Returns the node whose handler gets this event.
+    pub(super) fn receiver(&self) -> Option<NodeId> {
+        match *self {
+            Event::Message(envelope, Fate::Delivered) => Some(envelope.dst),
+            Event::Life(node, Life::Starts | Life::Restarts)
+            | Event::Arrives { node, .. }
+            | Event::Note(node, Note::Timer | Note::Told(_)) => Some(node),
+            _ => None,
+        }
+    }
+
     pub(super) fn is_traffic(&self) -> bool {
         matches!(self, Event::Message(..) | Event::Note(..))
     }
@@ -217,6 +260,19 @@ impl Timeline {
         Timeline { focus: Some(focus.clone()), ..Timeline::default() }
     }
 
+    /// Keeps only the last of this many events up to the failure, if they are many, and those near the cited
+    /// operations. A diagram of all of them would take many times as long as the run.
+    pub(crate) fn expect_events(&mut self, count: u64) {
+        if count > 3 * WINDOW_EVENTS {
+            self.window_start = count - WINDOW_EVENTS;
+        }
+    }
+
+    /// Returns the time after which it keeps no events.
+    pub(crate) fn end(&self) -> Time {
+        self.focus.as_ref().and_then(|focus| focus.until).unwrap_or(Time::MAX)
+    }
+
     /// Returns false if the end of the run had no room, so that a [`focused`](Timeline::focused) timeline
     /// would give a better diagram.
     pub fn is_complete(&self) -> bool {
@@ -226,6 +282,17 @@ impl Timeline {
     /// Returns whether client programs have used TCP.
     pub fn has_clients(&self) -> bool {
         self.packets.as_ref().is_some_and(|packets| packets.has_clients())
+    }
+
+    /// Returns whether the nodes are in Rust, so that their handlers were seen.
+    pub fn has_rust_nodes(&self) -> bool {
+        self.handlers.is_some()
+    }
+
+    /// Returns whether a passing run could tell which of its events are unusual.
+    /// For nodes in Rust that log nothing, the causes are all that a diagram needs.
+    pub(crate) fn needs_neighbours(&self) -> bool {
+        !self.has_rust_nodes() || self.last_line.is_some()
     }
 
     pub(crate) fn set_passing_run(&mut self, run: Timeline) {
@@ -261,7 +328,8 @@ impl Timeline {
         // Requests are short. Responses can grow with the run, as the reads of a set do.
         let is_request = matches!(event, Event::Invoke { .. });
         let has_room = self.operation_bytes < MAX_TEXT_BYTES;
-        let body = if is_cited || is_request || has_room { body() } else { String::new() };
+        let is_in_window = self.serial >= self.window_start;
+        let body = if is_cited || is_request || (has_room && is_in_window) { body() } else { String::new() };
         self.operation_bytes += body.len();
         if !has_room && self.focus.is_none() {
             self.full_at.get_or_insert(at);
@@ -281,6 +349,9 @@ impl Timeline {
         let is_pinned =
             self.pinned.is_below(4) && (self.pin_next > 0 || self.focus.as_ref().is_some_and(has_value));
         self.pin_next = self.pin_next.saturating_sub(1);
+        if !is_pinned && self.serial < self.window_start {
+            return self.discarded.add(&event, 1);
+        }
         let body = body.map_or_else(str::to_owned, Payload::body);
         self.traffic.add(&body);
         if is_pinned {
@@ -356,6 +427,26 @@ impl Timeline {
         }
     }
 
+    /// If the present event has got an entry, ties that to the handler that has caused it, and waits for the
+    /// handler that gets it.
+    fn link_last_entry(&mut self, now: Time, event: &TraceEvent<'_>) {
+        let Some(entry) = self.entries.last_mut().filter(|entry| entry.serial == self.serial) else { return };
+        if let Some(receiver) = entry.event.receiver() {
+            self.open_input = Some((receiver, entry.serial));
+        }
+        let Some(handlers) = &self.handlers else { return };
+        entry.cause = match *event {
+            TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
+                let output = Output::Message(envelope.dst, hash_of(&*entry.body));
+                handlers.find_cause(envelope.src, output, envelope.sent)
+            }
+            TraceEvent::Response(operation, _, node, _) => {
+                handlers.find_cause(node, Output::Response(operation), now)
+            }
+            _ => None,
+        };
+    }
+
     /// Adds a change to the lost writes that were observed last.
     fn push_lost_change(&mut self, change: &str) {
         if let Some(Entry { event: Event::Life(_, Life::LosesWrites), body, .. }) = self.entries.last_mut() {
@@ -372,8 +463,7 @@ impl Timeline {
             if !entry.event.is_traffic() || entry.is_pinned || self.traffic.is_below(2) {
                 return true;
             }
-            self.traffic =
-                Usage { count: self.traffic.count - 1, bytes: self.traffic.bytes - entry.body.len() };
+            self.traffic.remove(&entry.body);
             self.discarded.add(&entry.event, 1);
             false
         });
@@ -392,9 +482,8 @@ fn shorten_change(change: &str) -> String {
 
 impl Observer for Timeline {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        let is_too_late = self.focus.as_ref().and_then(|focus| focus.until).is_some_and(|until| now > until);
         // A wait is reported at the end of the run, but begins earlier.
-        if is_too_late && !matches!(event, TraceEvent::Wait { .. }) {
+        if now > self.end() && !matches!(event, TraceEvent::Wait { .. }) {
             return;
         }
         self.serial += 1;
@@ -501,12 +590,39 @@ impl Observer for Timeline {
                 self.entries
                     .insert(position, Entry { is_pinned: true, ..Entry::new(at, serial, event, &body) });
             }
-            // A timer is known by its effects: they follow no input of their node.
+            TraceEvent::Timer(node, timer) if self.has_rust_nodes() => {
+                let text = format!("timer {timer:?}");
+                self.push_traffic(now, Event::Note(node, Note::Timer), Err(text.trim_end_matches(" ()")));
+            }
+            // The timer of a program is known by its effects: they follow no input of their node.
             TraceEvent::Timer(..)
             | TraceEvent::PauseEnds(_)
             | TraceEvent::Late(..)
             | TraceEvent::Log(..)
             | TraceEvent::Event(..) => {}
+        }
+        self.link_last_entry(now, event);
+    }
+
+    fn wants_states(&self) -> bool {
+        self.full_at.is_none()
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
+        let handlers = self.handlers.get_or_insert_default();
+        let input = self.open_input.take().filter(|(receiver, _)| *receiver == node).map(|(_, input)| input);
+        let position = input.and_then(|input| self.entries.iter().rposition(|entry| entry.serial == input));
+        let Some((input, position)) = input.zip(position) else { return handlers.skip(node) };
+        let outputs = state.0.list_outputs();
+        handlers.add_outputs(now, node, input, &outputs);
+        let changes = handlers.update_state(node, state);
+
+        let is_idle = outputs.is_empty() && changes.is_empty() && position + 1 == self.entries.len();
+        if is_idle && matches!(self.entries[position].event, Event::Note(_, Note::Timer)) {
+            self.traffic.remove(&self.entries[position].body);
+            self.entries.pop();
+        } else {
+            self.entries[position].changes = changes.into();
         }
     }
 }

@@ -88,8 +88,11 @@ impl<'a> Layout<'a> {
         let label_width = |row: &Row| width_of(&row.label.to_string());
         let has_one_arrow = |row: &Row| matches!(&row.shape, Shape::Arrows(arrows) if arrows.len() == 1 && arrows[0].src != arrows[0].dst);
         let on_arrows = widest(&|row| if has_one_arrow(row) { label_width(row) } else { 0 });
-        let beside =
-            widest(&|row| width_of(&row.suffix()) + if has_one_arrow(row) { 0 } else { label_width(row) });
+        let beside = widest(&|row| {
+            width_of(&row.suffix())
+                + width_of(&row.ending())
+                + if has_one_arrow(row) { 0 } else { label_width(row) }
+        });
         let is_plain = |row: &Row| {
             has_one_arrow(row) == matches!(row.shape, Shape::Arrows(_))
                 && (!has_one_arrow(row) || row.label.to_string().is_ascii())
@@ -100,7 +103,7 @@ impl<'a> Layout<'a> {
             && labelled <= MAX_LABELLED_LANE
             && text_width(labelled) >= beside.max(MIN_TEXT_WIDTH)
             && rows.iter().all(is_plain);
-        let needed = widest(&|row| label_width(row) + width_of(&row.suffix()));
+        let needed = widest(&|row| width_of(&row.to_string()));
         let pitch = match (NARROW_LANE..=WIDE_LANE).rev().find(|pitch| text_width(*pitch) >= needed) {
             _ if labels_arrows => labelled,
             Some(pitch) => pitch,
@@ -110,8 +113,8 @@ impl<'a> Layout<'a> {
         let text_width = pitch.map_or(room, text_width);
         let row_lines = match style.lines {
             ..MIN_LINES_FOR_FOOTER if text_width >= 60 => 1,
-            ..40 if text_width >= 50 => 2,
-            ..40 => 3,
+            ..30 if text_width >= 50 => 2,
+            ..=40 => 3,
             _ => 6,
         };
         Layout { selection, colour: style.colour, time_width, pitch, labels_arrows, text_width, row_lines }
@@ -152,7 +155,7 @@ impl<'a> Layout<'a> {
             Shape::Arrows(_) | Shape::Marks(..) => Ink::Plain,
         };
         // Further lines are indented, so that they do not look like rows.
-        let texts = match width_of(&text) <= self.text_width {
+        let mut texts = match width_of(&text) <= self.text_width {
             true => vec![text],
             false => {
                 // The row of a crash may say what was lost.
@@ -162,6 +165,7 @@ impl<'a> Layout<'a> {
                 wrap(&text, self.text_width - MARGIN, lines + usize::from(row.is_offending || is_crash))
             }
         };
+        self.add_change(&mut texts, row);
         let mut lines = Vec::new();
         for (number, text) in texts.iter().enumerate() {
             let (time, indent) = if number == 0 { (&*row.time, 0) } else { ("", MARGIN) };
@@ -180,6 +184,19 @@ impl<'a> Layout<'a> {
             lines.push(line.trim_end().to_owned());
         }
         lines
+    }
+
+    /// Adds what a row has changed to the last of its lines, or else below it.
+    fn add_change(&self, texts: &mut Vec<String>, row: &Row) {
+        let ending = row.ending();
+        let indent = if texts.len() > 1 { MARGIN } else { 0 };
+        match texts.last_mut() {
+            _ if ending.is_empty() => {}
+            Some(last) if indent + width_of(last) + width_of(&ending) <= self.text_width => {
+                *last = format!("{last}{ending}").trim_start().to_owned();
+            }
+            Some(_) | None => texts.extend(wrap(ending.trim_start(), self.text_width - MARGIN, 2)),
+        }
     }
 
     fn lane_cells(&self, row: &Row, pitch: usize) -> Vec<char> {

@@ -29,7 +29,7 @@ pub enum Colour {
 
 impl Default for DiagramStyle {
     fn default() -> DiagramStyle {
-        DiagramStyle { width: 100, lines: 24, colour: Colour::Plain }
+        DiagramStyle { width: 100, lines: 40, colour: Colour::Plain }
     }
 }
 

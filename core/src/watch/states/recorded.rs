@@ -47,13 +47,13 @@ pub struct RecordedStates {
 
 impl RecordedStates {
     /// Records a state. One after `window_end` does not displace earlier ones.
-    pub(crate) fn push(&mut self, at: Time, node: NodeId, state: &InspectedState, window_end: Time) {
+    pub(crate) fn push(&mut self, at: Time, node: NodeId, state: &InspectedState<'_>, window_end: Time) {
         let changes = self.last.update(node, state).join("\t");
         if changes.is_empty() || self.cut_at.is_some() {
             return;
         }
-        let state =
-            RecordedState { at, node, json: escape_invisible(&state.json.to_string()).into_owned(), changes };
+        let json = escape_invisible(&self.last.states[&node].to_string()).into_owned();
+        let state = RecordedState { at, node, json, changes };
         if at > window_end && self.recent_bytes + state.bytes() > MAX_BYTES {
             self.cut_at = Some(at);
             return;
@@ -87,15 +87,16 @@ impl RecordedStates {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::node::inspection::Snapshot;
 
     #[test]
     fn large_states_are_kept_up_to_the_end_of_the_window() {
         let mut states = RecordedStates::default();
         for nanos in 0..6 {
-            let state = InspectedState {
-                json: serde_json::json!({ "count": nanos, "text": "x".repeat(MAX_BYTES / 3) }),
-                role: std::any::TypeId::of::<()>(),
-            };
+            let json = serde_json::json!({ "count": nanos, "text": "x".repeat(MAX_BYTES / 3) });
+            let role = std::any::TypeId::of::<()>();
+            let node = Snapshot { role, offered: json.into(), durable: None, outputs: Vec::new() };
+            let state = InspectedState(&node);
             states.push(Time::from_nanos(nanos), NodeId(0), &state, Time::from_nanos(3));
         }
         assert_eq!(states.to_list().iter().map(|state| state.at.as_nanos()).collect::<Vec<_>>(), [1, 2, 3]);

@@ -1,0 +1,215 @@
+//! Puts into a few words what a handler has changed in the state of its node, such as "term 5 → 7".
+//!
+//! This module knows states only as JSON. A `Debug` text in them, as of an `Opaque`, is read like JSON.
+
+use serde_json::Value as Json;
+
+use super::event_kind::EventKind;
+use super::labels::Labeller;
+use crate::base::hash::{IndexMap, hash_of};
+use crate::base::json_difference::{Difference, DifferenceKind, find_differences};
+use crate::base::sort::ColdSort as _;
+use crate::base::text::{format_count, truncate_chars};
+
+/// Maximum number of changes that are kept of one handler.
+const MAX_CHANGES: usize = 32;
+/// Maximum length of a value or of the name of its place, in characters.
+const MAX_CHARS: usize = 30;
+
+/// The items that a list gains or loses are only counted if they are longer than this, in characters.
+const MAX_ITEMS_CHARS: usize = 20;
+/// Further changes are only counted if a row's would be longer than this, in characters.
+const MAX_SUMMARY_CHARS: usize = 64;
+
+/// One place in a state that has changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Change {
+    /// A hash of the place without its numbers, and of the direction, such as up, down or away.
+    pub(super) kind: u64,
+    pub(super) text: String,
+    /// Whether something is taken back: a number falls, or an item is lost. States mostly grow.
+    pub(super) is_setback: bool,
+}
+
+impl Change {
+    /// Returns whether this is the other change, perhaps with a longer name for its place.
+    pub(super) fn is_same_as(&self, other: &Change) -> bool {
+        self.text.strip_suffix(&other.text).is_some_and(|start| start.is_empty() || start.ends_with('.'))
+    }
+
+    fn new(path: &str, direction: Direction, predicate: &str) -> Change {
+        let place = match path.char_indices().rev().nth(MAX_CHARS) {
+            Some((offset, _)) => format!("..{}", &path[offset..]),
+            None if path.is_empty() => "state".to_owned(),
+            None => path.to_owned(),
+        };
+        let is_setback = matches!(direction, Direction::Down | Direction::Disappears | Direction::Replaced);
+        Change {
+            is_setback,
+            kind: hash_of(&(EventKind::of_line(path), direction)),
+            text: format!("{place} {predicate}"),
+        }
+    }
+}
+
+#[derive(Hash)]
+enum Direction {
+    Up,
+    Down,
+    Appears,
+    Disappears,
+    Replaced,
+    /// The value becomes this word, as a role does.
+    To(EventKind),
+    Other,
+}
+
+/// Returns the changes from `old` to `new`.
+pub(super) fn list_changes(old: &Json, new: &Json) -> Vec<Change> {
+    let differences = find_differences(old, new);
+    let is_of_one_item =
+        |a: &Difference<'_>, b: &Difference<'_>| find_item(a).is_some() && find_item(a) == find_item(b);
+    let describe = |group: &[Difference<'_>]| match find_item(&group[0]) {
+        Some(item) if group.len() > 1 => to_replacement(item, group),
+        Some(_) | None => to_change(&group[0]),
+    };
+    differences.chunk_by(is_of_one_item).take(MAX_CHANGES).map(describe).collect()
+}
+
+/// Returns the path of the item of a list in which a difference is, such as `log[4]`.
+fn find_item<'a>(difference: &'a Difference<'_>) -> Option<&'a str> {
+    Some(&difference.path[..=difference.path.find(']')?])
+}
+
+/// Describes several differences in one item, by the first number among its own fields, such as its term.
+fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
+    for difference in differences {
+        if let DifferenceKind::Values(old @ Some(Json::Number(_)), new @ Some(Json::Number(_))) =
+            difference.kind
+            && let Some(field) = difference.path[item.len()..].strip_prefix('.')
+            && !field.contains(['.', '['])
+        {
+            return Change::new(
+                item,
+                Direction::Replaced,
+                &format!("is replaced ({field} {} → {})", show(old), show(new)),
+            );
+        }
+    }
+    Change::new(item, Direction::Replaced, "is replaced")
+}
+
+/// Returns the changes of one handler in one text. If they are many, it names those that are rare in the run.
+pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize>) -> String {
+    let mut rarest = Vec::from_iter(0..changes.len());
+    rarest.cold_sort_by_key(|index| counts.get(&changes[*index].kind).copied());
+    let mut length = 0;
+    let fitting = rarest.iter().take_while(|index| {
+        length += changes[**index].text.chars().count();
+        length <= MAX_SUMMARY_CHARS
+    });
+    rarest.truncate(fitting.count().max(1));
+    rarest.sort_unstable();
+
+    let mut texts = Vec::from_iter(rarest.iter().map(|index| changes[*index].text.clone()));
+    if texts.len() < changes.len() {
+        texts.push(format!("{} more", changes.len() - texts.len()));
+    }
+    texts.join(", ")
+}
+
+fn to_change(difference: &Difference<'_>) -> Change {
+    let (direction, predicate) = match &difference.kind {
+        DifferenceKind::Values(None, Some(new)) if is_long(new) => {
+            (Direction::Appears, "is added".to_owned())
+        }
+        DifferenceKind::Values(Some(old), None) if is_long(old) => {
+            (Direction::Disappears, "is removed".to_owned())
+        }
+        DifferenceKind::Values(old, new) => {
+            (find_direction(*old, *new), format!("{} → {}", show(*old), show(*new)))
+        }
+        DifferenceKind::Elements(removed, added) => match (&removed[..], &added[..]) {
+            ([], added) => (Direction::Up, format!("gains {}", show_items(added))),
+            (removed, []) => (Direction::Down, format!("loses {}", show_items(removed))),
+            (removed, added) => (
+                Direction::Replaced,
+                format!("loses {} and gains {}", show_items(removed), show_items(added)),
+            ),
+        },
+        DifferenceKind::Order(..) => (Direction::Other, "is reordered".to_owned()),
+    };
+    Change::new(&difference.path, direction, &predicate)
+}
+
+fn find_direction(old: Option<&Json>, new: Option<&Json>) -> Direction {
+    match (old.unwrap_or(&Json::Null), new.unwrap_or(&Json::Null)) {
+        (Json::Null, _) => Direction::Appears,
+        (_, Json::Null) if new.is_none() => Direction::Disappears,
+        (Json::Number(old), Json::Number(new)) if old.as_f64() < new.as_f64() => Direction::Up,
+        (Json::Number(_), Json::Number(_)) => Direction::Down,
+        (_, Json::Bool(_) | Json::String(_)) => Direction::To(EventKind::of_line(&show(new))),
+        _ => Direction::Other,
+    }
+}
+
+fn to_text(value: &Json) -> String {
+    Labeller::default().field(&value.to_string(), 1)
+}
+
+fn is_long(value: &Json) -> bool {
+    to_text(value).chars().count() > MAX_CHARS
+}
+
+fn show(value: Option<&Json>) -> String {
+    match value {
+        None | Some(Json::Null) => "none".to_owned(),
+        Some(value) => truncate_chars(&to_text(value), MAX_CHARS).into_owned(),
+    }
+}
+
+/// Names the items if that is short, and otherwise counts them.
+fn show_items(items: &[&Json]) -> String {
+    let texts: Vec<String> = items.iter().take(MAX_ITEMS_CHARS).map(|item| to_text(item)).collect();
+    let text = texts.join(" and ");
+    if text.chars().count() <= MAX_ITEMS_CHARS { text } else { format_count(items.len() as u64, "item") }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::watch::descriptions::carried::expand_debug_texts;
+
+    fn describe(old: Json, new: Json) -> String {
+        let changes = list_changes(&expand_debug_texts(old), &expand_debug_texts(new));
+        Vec::from_iter(changes.into_iter().map(|change| change.text)).join(", ")
+    }
+
+    #[test]
+    fn a_change_names_its_place_and_both_values() {
+        assert_eq!(
+            describe(json!({ "term": 5, "vote": 1 }), json!({ "term": 7 })),
+            "term 5 → 7, vote 1 → none"
+        );
+        assert_eq!(describe(json!([1, 2]), json!([1])), "state loses 2");
+        assert_eq!(describe(json!({ "log": [] }), json!({ "log": ["x".repeat(50)] })), "log gains 1 item");
+    }
+
+    #[test]
+    fn a_debug_text_is_compared_field_by_field() {
+        let opaque = |text: &str| json!({ "Disk": { "rust_debug": text } });
+        let old = opaque("Disk { term: Term(5), vote: None, log: [], seen: {1: Alive} }");
+        let new = opaque("Disk { term: Term(7), vote: Some(2), log: [Noop], seen: {1: Dead} }");
+        assert_eq!(describe(old, new), "log gains Noop, seen.1 Alive → Dead, term 5 → 7, vote none → 2");
+    }
+
+    #[test]
+    fn a_number_that_falls_is_another_kind_of_change_than_one_that_rises() {
+        let kind =
+            |key: &str, old: u32, new: u32| list_changes(&json!({ key: old }), &json!({ key: new }))[0].kind;
+        assert_eq!(kind("n1", 1, 2), kind("n2", 7, 9));
+        assert_ne!(kind("n1", 1, 2), kind("n1", 2, 1));
+    }
+}

@@ -1,0 +1,107 @@
+//! The steps of a part of a run with their direct causes, so that a page can explain any event.
+//!
+//! The links are those that a diagram follows, but no failure is needed.
+
+use super::Focus;
+use super::analysis::Analysis;
+use super::causes::list_causes;
+use super::changes::summarize_changes;
+use super::rows::describe_fate;
+use super::steps::Step;
+use super::timeline::{Event, Life, Note, Timeline};
+use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
+use crate::base::text::truncate_chars;
+use crate::base::time::Time;
+
+/// Maximum number of events whose steps are listed.
+const MAX_EVENTS: usize = 4_000;
+/// Maximum number of direct causes of a step.
+const MAX_CAUSES: usize = 6;
+const MAX_TEXT_CHARS: usize = 200;
+
+/// One run of a handler, or a dropped message.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct LinkedStep {
+    /// When it happens.
+    pub at: Time,
+    /// The node that gets the input, or should have got it.
+    pub node: NodeId,
+    /// The sender, if the input is a message.
+    pub sender: Option<NodeId>,
+    /// The input, and what it has changed. It is safe to print, and empty for a timer that changes nothing.
+    pub text: String,
+    /// The indices of the operations that it answers.
+    pub answers: Vec<usize>,
+    /// The indices of its nearest causes among the steps, each with the length of the link.
+    pub causes: Vec<(usize, u32)>,
+}
+
+impl Timeline {
+    /// Returns the steps around this time, in the order of the run. Most of them are before it.
+    pub fn link_steps(&self, around: Time) -> Vec<LinkedStep> {
+        let earlier_count = self.entries.partition_point(|entry| entry.at <= around);
+        let start = earlier_count
+            .saturating_sub(MAX_EVENTS * 3 / 4)
+            .min(self.entries.len().saturating_sub(MAX_EVENTS));
+        let mut part = Timeline::default();
+        part.entries = self.entries[start..].iter().take(MAX_EVENTS).cloned().collect();
+
+        let focus = Focus::default();
+        let analysis = Analysis::new(&part, &focus);
+        let link = |(index, step): (usize, &Step)| {
+            let mut causes = list_causes(&analysis.steps, index);
+            causes.cold_sort_by_key(|(_, length)| *length);
+            causes.truncate(MAX_CAUSES);
+            let to_operation = |effect: &usize| match analysis.entries[*effect].event {
+                Event::Ends { operation, .. } => Some(operation),
+                _ => None,
+            };
+            let sender = step.input.and_then(|input| match analysis.entries[input].event {
+                Event::Message(envelope, _) => Some(envelope.src),
+                _ => None,
+            });
+            let answers = step.effects.iter().filter_map(to_operation).collect();
+            LinkedStep {
+                at: step.at,
+                node: step.node,
+                sender,
+                text: describe(&analysis, step),
+                answers,
+                causes,
+            }
+        };
+        analysis.steps.list.iter().enumerate().map(link).collect()
+    }
+}
+
+fn describe(analysis: &Analysis<'_>, step: &Step) -> String {
+    let Some(input) = step.input else { return String::new() };
+    let entry = &analysis.entries[input];
+    let label = |position| {
+        truncate_chars(&analysis.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
+    };
+    let text = match entry.event {
+        Event::Message(envelope, fate) => {
+            let is_overtaken = analysis.overtaken.contains(&input);
+            match describe_fate(fate, envelope.dst).or_else(|| is_overtaken.then(|| "overtaken".to_owned())) {
+                Some(remark) => format!("{} ({remark})", label(input)),
+                None => label(input),
+            }
+        }
+        Event::Arrives { .. } => analysis.origins[input]
+            .input
+            .map_or("a request".to_owned(), |invoke| format!("request {}", label(invoke))),
+        Event::Life(_, Life::Starts) => "starts".to_owned(),
+        Event::Life(_, Life::Resumes) => "resumes".to_owned(),
+        Event::Life(..) => "restarts".to_owned(),
+        Event::Note(_, Note::Timer) if entry.changes.is_empty() => String::new(),
+        _ => label(input),
+    };
+    if entry.changes.is_empty() {
+        text
+    } else {
+        format!("{text} ⇒ {}", summarize_changes(&entry.changes, &analysis.change_counts))
+    }
+}

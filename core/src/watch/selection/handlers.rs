@@ -1,0 +1,100 @@
+//! What a timeline knows about the handlers of nodes in Rust: which one has sent each message or response,
+//! and what it has changed.
+//!
+//! Programs and stored traces have none of this, so `origins` falls back on times for them.
+
+use serde_json::Value as Json;
+
+use super::changes::{Change, list_changes};
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+use crate::node::inspection::{InspectedState, Output};
+use crate::watch::descriptions::carried::expand_debug_texts;
+
+/// A node whose state has more values than this is no longer compared, because each step would cost too much.
+const MAX_STATE_VALUES: usize = 2_000;
+
+/// The handlers of each node since the last one that was not observed.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Handlers {
+    nodes: IndexMap<NodeId, Observed>,
+    with_large_state: IndexSet<NodeId>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Observed {
+    state: Option<State>,
+    /// For each output: the time and the serial number of each input that has caused it.
+    causes: IndexMap<Output, Vec<(Time, u64)>>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct State {
+    durable_hash: Option<u64>,
+    durable: Json,
+    offered: Json,
+}
+
+impl Handlers {
+    /// Notes that a handler of this node was not observed, so that no other one is taken for it.
+    pub(super) fn skip(&mut self, node: NodeId) {
+        self.nodes.swap_remove(&node);
+    }
+
+    /// Notes that the input with this serial number has caused these outputs.
+    pub(super) fn add_outputs(&mut self, now: Time, node: NodeId, input: u64, outputs: &[Output]) {
+        let causes = &mut self.nodes.entry(node).or_default().causes;
+        for output in outputs.iter().filter(|output| **output != Output::Other) {
+            causes.entry(*output).or_default().push((now, input));
+        }
+    }
+
+    /// Returns the serial number of the input that has caused an output which left its node at `sent`.
+    pub(super) fn find_cause(&self, node: NodeId, output: Output, sent: Time) -> Option<u64> {
+        let causes = self.nodes.get(&node)?.causes.get(&output)?;
+        let (_, input) = causes[..causes.partition_point(|(at, _)| *at <= sent)].last()?;
+        Some(*input)
+    }
+
+    /// Replaces the state of a node, and returns what has changed. The first state has no changes.
+    pub(super) fn update_state(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<Change> {
+        if self.with_large_state.contains(&node) {
+            return Vec::new();
+        }
+        let state = &mut self.nodes.entry(node).or_default().state;
+        let is_first = state.is_none();
+        let state = state.get_or_insert_default();
+        let mut changes: Vec<Change> = Vec::new();
+        let mut replace = |old: &mut Json, new: Json| {
+            let new = expand_debug_texts(new);
+            if count_values(&new) > MAX_STATE_VALUES {
+                self.with_large_state.insert(node);
+            }
+            if !is_first {
+                for change in list_changes(old, &new) {
+                    // A node may also offer what is durable.
+                    if !changes.iter().any(|other| other.is_same_as(&change)) {
+                        changes.push(change);
+                    }
+                }
+            }
+            *old = new;
+        };
+
+        if let Some((hash, durable)) = inspected.0.to_changed_durable(state.durable_hash) {
+            state.durable_hash = Some(hash);
+            replace(&mut state.durable, durable);
+        }
+        replace(&mut state.offered, inspected.0.to_offered());
+        changes
+    }
+}
+
+fn count_values(json: &Json) -> usize {
+    match json {
+        Json::Array(items) => items.iter().map(count_values).sum(),
+        Json::Object(fields) => fields.values().map(count_values).sum(),
+        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => 1,
+    }
+}

@@ -1,0 +1,40 @@
+//! Finds the file operations that explain a crash of a program: what it last did on its disk, and what it then
+//! reads of that which was lost.
+
+use super::{List, Rules, group_by, is_file};
+use crate::base::sort::ColdSort as _;
+use crate::watch::selection::analysis::Analysis;
+use crate::watch::selection::candidates::{Candidate, Subject};
+use crate::watch::selection::contrast::FEW;
+use crate::watch::selection::timeline::{Life, Note};
+
+/// Returns the reads of what a crash has lost, and the last operation of each kind on the disk before it.
+/// Operations on the files that are read lead, and those on other files with losses follow.
+pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<'a> {
+    let Subject::Life(node, Life::Crashes) = crash.subject else { return Vec::new() };
+    let analysis = rules.analysis;
+    let Analysis { entries, texts, .. } = analysis;
+    let loss = analysis.lives[&node].iter().find(|(position, life)| {
+        *life == Life::LosesWrites && entries[*position].at == entries[crash.position].at
+    });
+    let reads = loss.map(|(position, _)| analysis.list_reads_after(*position)).unwrap_or_default();
+    let losses = loss.map_or("", |(position, _)| &entries[*position].body);
+
+    let earlier = rules.all.iter().rev().filter(|candidate| candidate.position < crash.position);
+    let own = earlier.filter(|candidate| candidate.nodes == [node]);
+    let life: List<'a> =
+        own.take_while(|candidate| !matches!(candidate.subject, Subject::Life(_, Life::Restarts))).collect();
+    let operations = life.into_iter().filter(|candidate| is_file(candidate));
+    let kinds = group_by(operations.collect(), |operation| {
+        let syncs = matches!(operation.subject, Subject::Note(_, Note::File { syncs: true, .. }, _));
+        (texts.at(operation.position).kind, syncs)
+    });
+
+    let mut last: List<'a> = kinds.into_iter().map(|kind| kind[0]).collect();
+    last.cold_sort_by_key(|operation| {
+        let entry = rules.entry(operation);
+        let is_read = reads.iter().any(|read| entry.paths.contains(&entries[*read].paths[0]));
+        (!is_read, !entry.is_on_file_of(losses))
+    });
+    [rules.at_positions(reads.first()), last, rules.at_positions(reads.iter().take(FEW))].concat()
+}

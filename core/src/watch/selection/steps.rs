@@ -1,0 +1,279 @@
+//! Divides a run into *steps*: a node gets one input, may change its state, and has effects.
+//!
+//! Steps have the same *kind* if they get the same kind of input in the same way, have the same kinds of
+//! effects, and change the same places. So a vote that makes a leader is another kind than one that comes
+//! too late. This module knows no protocol, and not what the failure is.
+
+use super::analysis::Analysis;
+use super::labels::Content;
+use super::repeats::Series;
+use super::timeline::{Event, Fate, Life, Note, Outcome};
+use crate::base::hash::{IndexMap, IndexSet, hash_of};
+use crate::base::id::NodeId;
+use crate::base::sort::ColdSort as _;
+use crate::base::time::Time;
+use crate::workload::ReadOrWrite;
+
+/// One run of a handler. A dropped message counts as a step of its receiver, because it may be missed there.
+#[derive(Clone, Debug)]
+pub(super) struct Step {
+    pub(super) at: Time,
+    pub(super) node: NodeId,
+    /// The position of its input. `None` for a timer of a program, which is known only by its effects.
+    pub(super) input: Option<usize>,
+    pub(super) is_drop: bool,
+    /// The positions of its messages, responses and notes.
+    pub(super) effects: Vec<usize>,
+    /// The index of the step that has sent its input.
+    pub(super) sender: Option<usize>,
+    pub(super) influence: Influence,
+    /// How many steps of the run are like it.
+    pub(super) frequency: usize,
+    /// Whether it only repeats an earlier step or answers a question, and changes nothing.
+    pub(super) is_routine: bool,
+}
+
+/// What shows that a step matters for the later ones of its node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Influence {
+    /// It changes the state that can be seen, or hears of such a change, as from an acknowledgement.
+    Changes,
+    /// It has effects, or misses the news of a change.
+    Acts,
+    Unseen,
+}
+
+/// The steps of a run, in its order.
+#[derive(Debug, Default)]
+pub(super) struct Steps {
+    pub(super) list: Vec<Step>,
+    /// By position: the index of the step whose input is there, and of the one whose effect is there.
+    by_input: IndexMap<usize, usize>,
+    by_effect: IndexMap<usize, usize>,
+    histories: IndexMap<NodeId, History>,
+}
+
+/// The indices of the steps of one node that are no routine.
+#[derive(Debug, Default)]
+struct History {
+    all: Vec<usize>,
+    /// By their kind and the sender of their input.
+    by_kind: IndexMap<(u64, Option<NodeId>), Vec<usize>>,
+}
+
+/// What a step is known by, with its position.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Beginning {
+    Input(usize),
+    FirstEffect(usize),
+}
+
+impl Steps {
+    pub(super) fn new(analysis: &Analysis<'_>) -> Steps {
+        let mut steps = Steps { list: list_steps(analysis), ..Steps::default() };
+        for (index, step) in steps.list.iter().enumerate() {
+            steps.by_input.extend(step.input.map(|input| (input, index)));
+            steps.by_effect.extend(step.effects.iter().map(|effect| (*effect, index)));
+        }
+        for index in 0..steps.list.len() {
+            steps.list[index].sender = steps.list[index].input.and_then(|input| steps.find_by_effect(input));
+            steps.list[index].influence = steps.find_influence(analysis, &steps.list[index]);
+        }
+        steps.classify(analysis);
+        steps
+    }
+
+    /// Returns the index of the step that gets the event at this position.
+    pub(super) fn find_by_input(&self, position: usize) -> Option<usize> {
+        self.by_input.get(&position).copied()
+    }
+
+    /// Returns the index of the step that has the event at this position as an effect.
+    pub(super) fn find_by_effect(&self, position: usize) -> Option<usize> {
+        self.by_effect.get(&position).copied()
+    }
+
+    /// Iterates over the steps of a node before the one at `index` that are the latest of their kind, each
+    /// with the number of later ones. Routine does not count.
+    pub(super) fn list_latest(
+        &self,
+        node: NodeId,
+        index: usize,
+    ) -> impl Iterator<Item = (usize, usize)> + '_ {
+        self.histories.get(&node).into_iter().flat_map(move |history| {
+            let count_before = |steps: &[usize], index| steps.partition_point(|step| *step < index);
+            let earlier_count = count_before(&history.all, index);
+            history.by_kind.values().filter_map(move |steps| {
+                let latest = *steps[..count_before(steps, index)].last()?;
+                Some((latest, earlier_count - count_before(&history.all, latest) - 1))
+            })
+        })
+    }
+
+    fn find_influence(&self, analysis: &Analysis<'_>, step: &Step) -> Influence {
+        let is_told_of_change = step.sender.is_some_and(|sender| has_changes(analysis, &self.list[sender]));
+        if has_changes(analysis, step) || (is_told_of_change && !step.is_drop) {
+            Influence::Changes
+        } else if is_told_of_change || !step.effects.is_empty() {
+            Influence::Acts
+        } else {
+            Influence::Unseen
+        }
+    }
+
+    /// Finds the kind of each step, which ones are routine, and how frequent the others are.
+    fn classify(&mut self, analysis: &Analysis<'_>) {
+        let series: IndexMap<usize, Series> =
+            analysis.repeats.series.iter().map(|series| (series.position, *series)).collect();
+        let mut kinds = Vec::with_capacity(self.list.len());
+        let mut counts: IndexMap<u64, usize> = IndexMap::default();
+        let mut previous_kinds = IndexMap::default();
+        for (index, step) in self.list.iter_mut().enumerate() {
+            let input_kind = step.input.map_or(0, |input| find_input_kind(analysis, input));
+            let sender = step.input.and_then(|input| analysis.entries[input].event.actor());
+            let kind = hash_of(&(input_kind, step.influence, find_outcome_kind(analysis, step)));
+            let is_as_before = previous_kinds.insert((step.node, sender, input_kind), kind) == Some(kind);
+            let has_news = match step.input.map(|input| (input, &analysis.entries[input].event)) {
+                Some((input, Event::Message(..))) if is_of_transport(analysis, input) => false,
+                Some((input, Event::Message(..))) => series.contains_key(&input) || !is_as_before,
+                Some((_, Event::Arrives { .. })) => !only_answers(analysis, step),
+                None | Some((_, Event::Note(_, Note::Timer))) => {
+                    step.effects.iter().any(|effect| series.contains_key(effect))
+                }
+                Some(_) => true,
+            };
+            step.is_routine = !has_news && !has_changes(analysis, step);
+
+            // A lost heartbeat is as frequent as any heartbeat, and the first one counts for the others.
+            let message =
+                step.input.filter(|input| matches!(analysis.entries[*input].event, Event::Message(..)));
+            if let Some(message) = message {
+                *counts.entry(outline(analysis, message)).or_default() += 1;
+            }
+            kinds.push(match message {
+                Some(message) if step.is_drop => outline(analysis, message),
+                Some(_) | None => kind,
+            });
+            if !step.is_routine {
+                let beats =
+                    message.and_then(|message| series.get(&message)).filter(|series| series.is_on_schedule);
+                *counts.entry(kind).or_default() += beats.map_or(1, |series| series.count);
+                let history = self.histories.entry(step.node).or_default();
+                history.all.push(index);
+                history.by_kind.entry((kind, sender)).or_default().push(index);
+            }
+        }
+
+        for (step, kind) in self.list.iter_mut().zip(kinds) {
+            step.frequency = counts.get(&kind).copied().unwrap_or(1);
+        }
+    }
+}
+
+impl Step {
+    fn new(at: Time, node: NodeId) -> Step {
+        Step {
+            at,
+            node,
+            input: None,
+            is_drop: false,
+            effects: Vec::new(),
+            sender: None,
+            influence: Influence::Unseen,
+            frequency: 1,
+            is_routine: false,
+        }
+    }
+}
+
+/// Returns the steps with their inputs and effects.
+fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
+    let Analysis { entries, origins, .. } = analysis;
+    let mut steps: IndexMap<Beginning, Step> = IndexMap::default();
+    for (position, entry) in entries.iter().enumerate() {
+        let caused_at = match entry.event {
+            Event::Message(envelope, _) => Some(envelope.sent),
+            Event::Note(_, Note::Timer) => None,
+            Event::Note(..) | Event::Ends { outcome: Outcome::Ok | Outcome::Error(_), .. } => Some(entry.at),
+            _ => None,
+        };
+        if let Some((at, node)) = caused_at.zip(entry.event.actor()) {
+            // The end of a sync continues the step that has begun it.
+            let mut causes = std::iter::successors(origins[position].input, |input| origins[*input].input);
+            let input = causes.find(|input| steps.contains_key(&Beginning::Input(*input)));
+            let beginning = input.map_or(Beginning::FirstEffect(origins[position].chain), Beginning::Input);
+            steps.entry(beginning).or_insert_with(|| Step::new(at, node)).effects.push(position);
+        }
+
+        let (receiver, is_drop) = match entry.event {
+            Event::Message(envelope, fate) => (Some(envelope.dst), fate != Fate::Delivered),
+            Event::Life(node, Life::Resumes) => (Some(node), false),
+            _ => (entry.event.receiver(), false),
+        };
+        if let Some(node) = receiver {
+            let step = Step { input: Some(position), is_drop, ..Step::new(entry.at, node) };
+            steps.insert(Beginning::Input(position), step);
+        }
+    }
+
+    let mut steps = Vec::from_iter(steps.into_values());
+    steps.cold_sort_by_key(|step| step.at);
+    steps
+}
+
+fn has_changes(analysis: &Analysis<'_>, step: &Step) -> bool {
+    step.input.is_some_and(|input| !analysis.entries[input].changes.is_empty())
+}
+
+/// Returns whether a step only refuses its request, or answers one that reads.
+fn only_answers(analysis: &Analysis<'_>, step: &Step) -> bool {
+    let Analysis { entries, origins, .. } = analysis;
+    let [response] = step.effects[..] else { return false };
+    let Some(invoke) = step.input.and_then(|input| origins[input].input) else { return false };
+    match (&entries[invoke].event, &entries[response].event) {
+        (Event::Invoke { access, .. }, Event::Ends { outcome, .. }) => {
+            *access == ReadOrWrite::Reads || *outcome != Outcome::Ok
+        }
+        _ => false,
+    }
+}
+
+/// Returns whether a packet only opens, acknowledges or closes a TCP connection.
+fn is_of_transport(analysis: &Analysis<'_>, position: usize) -> bool {
+    match analysis.texts.at(position).content {
+        Content::TcpControl => true,
+        Content::TcpOpen => analysis.entries[position].event.receiver().is_some(),
+        Content::Readable | Content::Words | Content::Opaque => false,
+    }
+}
+
+/// Returns a hash of what an input is, and of how it has arrived.
+fn find_input_kind(analysis: &Analysis<'_>, position: usize) -> u64 {
+    match analysis.entries[position].event {
+        Event::Message(_, fate) => {
+            let is_out_of_turn = analysis.is_late(position) || analysis.overtaken.contains(&position);
+            let way = (fate == Fate::Delivered, is_out_of_turn, analysis.has_mention(position));
+            hash_of(&(outline(analysis, position), way))
+        }
+        Event::Arrives { .. } => {
+            analysis.origins[position].input.map_or(0, |invoke| outline(analysis, invoke))
+        }
+        Event::Life(_, life) => life as u64,
+        _ => outline(analysis, position),
+    }
+}
+
+/// Returns a hash of the kinds of a step's effects and changes, however many there are of each.
+fn find_outcome_kind(analysis: &Analysis<'_>, step: &Step) -> u64 {
+    let effects = step.effects.iter().map(|effect| match analysis.entries[*effect].event {
+        Event::Ends { outcome, .. } => hash_of(&outcome),
+        _ => outline(analysis, *effect),
+    });
+    let changes = step.input.iter().flat_map(|input| &analysis.entries[*input].changes);
+    let kinds: IndexSet<u64> = effects.chain(changes.map(|change| change.kind)).collect();
+    kinds.into_iter().fold(0, u64::wrapping_add)
+}
+
+fn outline(analysis: &Analysis<'_>, position: usize) -> u64 {
+    analysis.texts.at(position).outline
+}
