@@ -468,6 +468,9 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             ScheduledEvent::ServiceResponse(slot) => self.deliver_service_response(slot),
             ScheduledEvent::Expire(operation) => {
                 let operation = operation as usize;
+                if const { N::IS_EXTERNAL } && self.postpone_timeout(operation) {
+                    return;
+                }
                 if self.clients.expire(operation, self.now) {
                     self.record_operation(TraceEvent::TimedOut, operation);
                     if const { N::IS_EXTERNAL } && self.has_client_hosts() {

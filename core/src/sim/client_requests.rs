@@ -58,6 +58,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(last_attempt + self.timeout, ScheduledEvent::Expire(operation as u32).into());
     }
 
+    /// Schedules the timeout of an open final request again, if the hosts have postponed its last attempt.
+    /// Returns whether they have.
+    pub(super) fn postpone_timeout(&mut self, operation: usize) -> bool {
+        let Some(hosts) = self.client_hosts() else { return false };
+        let deadline = hosts.repeats_final_requests_until() + self.timeout;
+        let is_postponed = self.clients.schedule()[operation].phase == Phase::Final
+            && self.clients.is_open(operation)
+            && deadline > self.now;
+        if is_postponed {
+            self.queue.push(deadline, ScheduledEvent::Expire(operation as u32).into());
+        }
+        is_postponed
+    }
+
     /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.
     pub(super) fn receive_request(&mut self, operation: usize) {
         if const { N::IS_EXTERNAL } && self.has_client_hosts() {

@@ -20,7 +20,7 @@ pub trait ClientHosts<N: Node> {
     fn requests_wait_until(&self) -> Time;
 
     /// Returns the time until which the hosts repeat a final request that has failed.
-    /// Its timeout counts from then.
+    /// Its timeout counts from then. The hosts may postpone that time while a request makes progress.
     fn repeats_final_requests_until(&self) -> Time;
 
     /// Begins the check of recovery: from now on requests wait for servers that are not ready, and the hosts
