@@ -56,7 +56,7 @@ impl ErrorCode {
 pub struct Rejection {
     /// The kind of error.
     pub code: ErrorCode,
-    /// A description for humans.
+    /// A description for humans. Data for programs may follow it: see [`words`](Rejection::words).
     pub text: String,
 }
 
@@ -76,11 +76,18 @@ impl Rejection {
         }
     }
 
-    /// Returns the code and the text of the error response, as [`from_code`](Rejection::from_code) got them.
+    /// Returns the part of the text that reports and traces show.
+    ///
+    /// The text may end with data for the judge: the character U+001E and a JSON object, as in RFC 7464.
+    pub fn words(&self) -> &str {
+        self.text.rsplit_once("\u{1e}{").map_or(&self.text, |(words, _)| words)
+    }
+
+    /// Returns the code and the words of the error response, as [`from_code`](Rejection::from_code) got them.
     #[doc(hidden)]
     pub fn code_and_text(&self) -> (u64, &str) {
-        let custom = if self.code == ErrorCode::Crash { parse_custom_code(&self.text) } else { None };
-        custom.unwrap_or((self.code.number(), &self.text))
+        let custom = if self.code == ErrorCode::Crash { parse_custom_code(self.words()) } else { None };
+        custom.unwrap_or((self.code.number(), self.words()))
     }
 
     #[doc(hidden)]

@@ -209,7 +209,7 @@ impl<'a> Rounds<'a> {
         let last = entries.iter().find(|entry| Some(entry.node) == self.last_server).unwrap_or(&entries[0]);
         let outcome = match &last.outcome {
             Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
-                let text = printable(&truncate_chars(&error.text, MAX_QUOTED_CHARS));
+                let text = printable(&truncate_chars(error.words(), MAX_QUOTED_CHARS));
                 let text = if text.is_empty() { text } else { format!(" ({text})") };
                 format!("answered with error {}{text}", error.code.number())
             }

@@ -135,7 +135,7 @@ impl ErasedEntry<'_> {
                 (to_bounded_json(&response.body()), text)
             }
             Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
-                let body = json!({ "type": "error", "code": error.code.number(), "text": error.text });
+                let body = json!({ "type": "error", "code": error.code.number(), "text": error.words() });
                 (to_bounded_json(&body.to_string()), describe_error(error))
             }
             Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => (None, "no answer".to_owned()),

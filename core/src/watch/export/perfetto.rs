@@ -118,7 +118,7 @@ impl PerfettoEncoder {
                 self.end_operation(now, index, "ok", &answer.body())
             }
             TraceEvent::Response(index, .., Err(error)) => {
-                self.end_operation(now, index, "refused", &error.text)
+                self.end_operation(now, index, "refused", error.words())
             }
             TraceEvent::TimedOut(index, ..) => self.end_operation(now, index, "no answer in time", ""),
             TraceEvent::Deliver(envelope, message) => self.add_message(now, envelope, &message.body()),
