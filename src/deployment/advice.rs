@@ -1,7 +1,7 @@
 //! Says which key of the system file has led to an error of the built-in client, and what to change there.
 
 use super::Deployment;
-use super::http::{CLOSED, Cause, HttpError, HttpRequest, Objection, RESET, SPEAKS_TLS, Stage};
+use super::http::{Cause, HttpError, HttpRequest, Objection, SPEAKS_TLS, Silence, Stage};
 use super::templates::RequestTemplate;
 use crate::scenario::document::ScenarioError;
 
@@ -20,9 +20,9 @@ impl Deployment {
     /// Returns what to change if a request always gets this error, or `None` if the file is not its likely
     /// cause.
     pub(crate) fn advise_on_error(&self, request: &HttpRequest, error: &HttpError) -> Option<String> {
-        let (objection, status, body) = match &error.cause {
-            Cause::Response { objection, status, body, .. } => (objection, status, body),
-            Cause::NoResponse(words) if words == SPEAKS_TLS => {
+        let (objection, status, location, body) = match &error.cause {
+            Cause::Response { objection, status, location, body, .. } => (objection, status, location, body),
+            Cause::NoResponse(Silence::Tls) => {
                 return Some(self.advise("clients.http", NO_TLS));
             }
             Cause::NoResponse(_) => return None,
@@ -38,6 +38,14 @@ impl Deployment {
             }
             (Objection::Status, 400) if body.contains("HTTPS") || body.contains("TLS") => {
                 return Some(self.advise("clients.http", &format!("{SPEAKS_TLS}; {NO_TLS}")));
+            }
+            (Objection::Status, 307 | 308) => {
+                let target = location.as_deref().unwrap_or("the path that it leads to");
+                let advice = format!("this status asks for the same request at another path; write {target}");
+                return Some(self.advise(&path, &advice));
+            }
+            (Objection::Unreadable, _) => {
+                "let the server send whole JSON with a Content-Length, or set `unless` only in the templates that need it"
             }
             (Objection::Status, 404 | 405 | 410) => "check the method and the path",
             (Objection::Status, 408 | 409 | 412 | 429 | 499..) => return None,
@@ -67,8 +75,7 @@ impl Deployment {
 
     /// Returns advice for a server that has never answered, if it hangs up as OpenSSL does on plain HTTP.
     pub(crate) fn advise_on_silence(&self, error: &HttpError) -> Option<String> {
-        let has_hung_up =
-            matches!(&error.cause, Cause::NoResponse(words) if words == CLOSED || words == RESET);
+        let has_hung_up = matches!(&error.cause, Cause::NoResponse(Silence::Closed | Silence::Reset));
         has_hung_up.then(|| self.advise("clients.http", &format!("this happens if {SPEAKS_TLS}; {NO_TLS}")))
     }
 

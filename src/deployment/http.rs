@@ -13,7 +13,7 @@ mod error;
 pub(crate) mod selector;
 mod statuses;
 
-pub(crate) use error::{CLOSED, Cause, HttpError, Objection, RESET, SPEAKS_TLS, Stage};
+pub(crate) use error::{Cause, HttpError, Objection, SPEAKS_TLS, Silence, Stage};
 pub(crate) use selector::Selector;
 pub(crate) use statuses::Statuses;
 
@@ -104,6 +104,9 @@ pub(crate) struct HttpResponse {
     /// The bodies of the further pages of a listing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pages: Vec<String>,
+    /// All pages of a reading just before this one, if they may have had other records.
+    #[serde(rename = "earlier", default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) earlier_pages: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) gap: Option<Gap>,
     /// Whether an earlier attempt may have had an effect, or may still have one.

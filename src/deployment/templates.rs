@@ -20,7 +20,7 @@ mod text;
 
 pub(crate) use flow::Flow;
 pub(super) use text::is_name;
-pub(crate) use text::{Syntax, TextTemplate};
+pub(crate) use text::{NamedValue, Syntax, TextTemplate};
 
 /// In the request of a check, the value that `next` has selected in the page before.
 pub(crate) const NEXT: &str = "NEXT";
@@ -28,8 +28,14 @@ pub(crate) const NEXT: &str = "NEXT";
 /// In the request of a check, the number of the page, from 1.
 pub(crate) const PAGE: &str = "PAGE";
 
+/// In the request of a check, the number of the page, from 0.
+pub(crate) const PAGE0: &str = "PAGE0";
+
 /// In the request of a check, the number of records in the pages before.
 pub(crate) const OFFSET: &str = "OFFSET";
+
+/// The names with which a request counts through the pages of a listing.
+pub(crate) const COUNTERS: [&str; 3] = [PAGE, PAGE0, OFFSET];
 
 /// The number in the id of the first final request. No load has that many requests.
 const FIRST_FINAL_ID: usize = 50_000;
@@ -258,7 +264,7 @@ impl RequestTemplate {
     /// Checks that a body which begins like JSON is JSON.
     pub(super) fn validate_json(&self) -> Result<(), String> {
         let body = TextTemplate::try_from(self.body.fill_partly(&Values::SAMPLE))?;
-        let body = body.render(&HttpRequest::default(), &|_| Some(1.into()), Syntax::Json)?;
+        let body = body.render(&HttpRequest::default(), &|_| Some(NamedValue::new(1)), Syntax::Json)?;
         match serde_json::from_str::<serde::de::IgnoredAny>(&body) {
             Err(error) if body.starts_with(['{', '[']) => Err(format!(
                 "the body is not JSON ({error}); write keys, texts and \"$ID\" in double quotes. For another format, set Content-Type in `headers`"

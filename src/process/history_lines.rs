@@ -37,7 +37,7 @@ pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
         let to_error = |reason: &Reason| match reason {
             Reason::Rejected(error) => {
                 let mut response =
-                    json!({ "type": "error", "code": error.code.number(), "text": error.text });
+                    json!({ "type": "error", "code": error.code.number(), "text": error.words() });
                 if let Some(HttpError { cause: Cause::Response { status, body, .. }, .. }) =
                     HttpError::of(&entry.request.text, error)
                 {

@@ -9,7 +9,7 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::guard::CURRENT_EXE;
 use super::program::Program;
@@ -18,13 +18,15 @@ use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::deployment::Deployment;
 use crate::deployment::http::{
-    Cause, HttpError, HttpRequest, HttpResponse, Layout, Objection, Selector, Stage, Statuses, is_write,
+    Cause, HttpError, HttpRequest, HttpResponse, Layout, Objection, Selector, Silence, Stage, Statuses,
+    is_write,
 };
-use crate::deployment::templates::TextTemplate;
-use crate::node::ErrorCode;
+use crate::deployment::templates::{NamedValue, TextTemplate};
+use crate::node::{ErrorCode, Rejection};
 
 mod attempts;
 mod connection;
+mod cookies;
 mod encoding;
 mod links;
 mod pages;
@@ -40,8 +42,11 @@ use session::Session;
 /// The first argument with which this executable becomes the client. Its settings follow.
 const COMMAND: &str = "http-client";
 
+/// The line with which the client says that it has read a page, and asks for another. It is no response.
+pub(super) const PAGE_LINE: &str = r#"{"progress":"page"}"#;
+
 /// The values that requests have kept, by name.
-type Kept = IndexMap<String, Value>;
+type Kept = IndexMap<String, NamedValue>;
 
 /// The settings of a client of one node. They travel to its process as JSON.
 #[derive(Serialize, Deserialize)]
@@ -65,6 +70,14 @@ pub(crate) struct HttpClient {
 #[derive(Serialize, Deserialize)]
 pub(super) struct SecretsLine {
     pub(super) secrets: Vec<String>,
+}
+
+/// The line for a request that has not succeeded.
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename = "error")]
+pub(super) struct ErrorLine {
+    code: u64,
+    http: HttpError,
 }
 
 /// Why a request is sent, which decides what a success is.
@@ -128,7 +141,8 @@ impl HttpClient {
             let response = match request.and_then(|request| request.validate().map(|()| request)) {
                 Ok(request) => sender.answer(&request),
                 Err(text) => {
-                    format_error(ErrorCode::MalformedRequest, &format!("this is no HTTP request: {text}"))
+                    let cause = Cause::NoResponse(Silence::Other(format!("this is no HTTP request: {text}")));
+                    format_error(ErrorCode::MalformedRequest, HttpError { stage: Stage::First, cause })
                 }
             };
             sender.print(response)?;
@@ -140,6 +154,16 @@ impl HttpClient {
 impl SecretsLine {
     pub(super) fn parse(line: &[u8]) -> Option<SecretsLine> {
         if line.starts_with(b"{\"secrets\":") { serde_json::from_slice(line).ok() } else { None }
+    }
+}
+
+impl ErrorLine {
+    pub(super) fn parse(line: &[u8]) -> Option<Rejection> {
+        if !line.starts_with(br#"{"type":"error","#) {
+            return None;
+        }
+        let ErrorLine { code, http } = serde_json::from_slice(line).ok()?;
+        Some(http.to_rejection(ErrorCode::from_number(code)?))
     }
 }
 
@@ -157,7 +181,7 @@ impl Sender<'_> {
         };
         match result {
             Ok(response) => serde_json::to_string(&response).expect("a response is JSON"),
-            Err((code, error)) => format_error(code, &error.to_string()),
+            Err((code, error)) => format_error(code, error),
         }
     }
 
@@ -192,12 +216,25 @@ impl Sender<'_> {
         Ok(last)
     }
 
-    /// Reads all pages of a listing.
+    /// Reads a listing. One of several pages is read twice, which shows whether it has changed meanwhile.
     fn read_listing(
         &mut self,
         request: &HttpRequest,
         layout: &Layout,
     ) -> Result<HttpResponse, (ErrorCode, HttpError)> {
+        let first = self.read_pages(request, layout)?;
+        if !first.needs_confirmation() {
+            return Ok(first.into_response());
+        }
+        self.print_progress();
+        Ok(self.read_pages(request, layout)?.into_confirmation(first))
+    }
+
+    fn read_pages<'a>(
+        &mut self,
+        request: &'a HttpRequest,
+        layout: &'a Layout,
+    ) -> Result<Pager<'a>, (ErrorCode, HttpError)> {
         let mut pager = Pager::new(request, layout);
         loop {
             let (request, mut values) = pager.next_request();
@@ -211,8 +248,9 @@ impl Sender<'_> {
                 }
             };
             if turn == Turn::End {
-                return Ok(pager.into_response());
+                return Ok(pager);
             }
+            self.print_progress();
         }
     }
 
@@ -269,8 +307,9 @@ impl Sender<'_> {
         purpose: Purpose,
     ) -> Result<Response, Failure> {
         let find_value = |name: &str| kept.get(name).cloned().or_else(|| self.session.find_value(name));
-        let message = Message::new(self.settings, request, &find_value, &self.session)
-            .map_err(|words| Failure { cause: Cause::NoResponse(words), may_have_effect: false })?;
+        let message = Message::new(self.settings, request, &find_value, &self.session).map_err(|words| {
+            Failure { cause: Cause::NoResponse(Silence::Other(words)), may_have_effect: false }
+        })?;
 
         let settings = self.settings;
         let is_ok = |status| is_acknowledged(settings, request, purpose, status);
@@ -307,9 +346,19 @@ impl Sender<'_> {
             Some(Objection::Status)
         } else if unless.is_some_and(|selector| response.select_all(selector).iter().any(is_present)) {
             Some(Objection::Unless)
+        } else if purpose == Purpose::Load
+            && response.status < 300
+            && unless.is_some_and(|selector| response.may_hide_value(selector))
+        {
+            Some(Objection::Unreadable)
         } else {
             None
         }
+    }
+
+    fn print_progress(&mut self) {
+        // If stdout is broken, the response fails, too.
+        _ = self.print(PAGE_LINE.to_owned());
     }
 
     fn print_secrets(&mut self) {
@@ -356,6 +405,6 @@ fn is_present(value: &Value) -> bool {
     }
 }
 
-fn format_error(code: ErrorCode, text: &str) -> String {
-    json!({ "type": "error", "code": code.number(), "text": text }).to_string()
+fn format_error(code: ErrorCode, http: HttpError) -> String {
+    serde_json::to_string(&ErrorLine { code: code.number(), http }).expect("an error is JSON")
 }

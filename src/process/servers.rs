@@ -459,7 +459,8 @@ impl ClientHosts<ExternalNode> for Mutex<Servers> {
     }
 
     fn repeats_final_requests_until(&self) -> Time {
-        lock(self).site.timeline.repeats_until
+        let timeline = &lock(self).site.timeline;
+        timeline.repeats_until.max(timeline.latest_page_at)
     }
 
     fn begin_check(&self, now: Time) {

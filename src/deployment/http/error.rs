@@ -1,33 +1,31 @@
 //! How a request of the built-in client has failed.
 //!
-//! An error of a history has only a code and a text, so this module defines that text, and reads it again.
+//! An error of a history has only a code and a text. So that text has words for people, and then the error as
+//! JSON, which no report shows.
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 use super::HttpRequest;
-use crate::node::Rejection;
+use crate::node::{ErrorCode, Rejection};
 
-/// Begins the text of an error for which no complete response has arrived.
-const NO_RESPONSE: &str = "no HTTP response: ";
-
-/// The words for a connection that the server has reset.
-pub(crate) const RESET: &str = "connection reset";
-
-/// The words for a connection that has ended before the response.
-pub(crate) const CLOSED: &str = "the server closed the connection";
+/// Stands between the words of a rejection and its data; see [`Rejection::words`].
+const DATA_SEPARATOR: char = '\u{1e}';
 
 /// The words for an answer that is a record of TLS.
 pub(crate) const SPEAKS_TLS: &str = "the port speaks TLS";
 
 /// The failure of the last attempt at a request.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct HttpError {
     pub(crate) stage: Stage,
     pub(crate) cause: Cause,
 }
 
 /// The request that has failed. Numbers count from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum Stage {
     /// The only one, or the first one of a flow.
     /// The code of the error says whether it can have had an effect.
@@ -44,19 +42,40 @@ pub(crate) enum Stage {
     Page(usize),
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum Cause {
-    /// A response that is no success. The reason contains no ": ".
-    Response { objection: Objection, status: u16, reason: String, body: String },
-    /// No complete response, with the words for why not.
-    NoResponse(String),
+    /// A response that is no success. `location` is the target of a redirection.
+    Response {
+        objection: Objection,
+        status: u16,
+        reason: String,
+        location: Option<String>,
+        body: String,
+    },
+    NoResponse(Silence),
+}
+
+/// Why no complete response has arrived.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Silence {
+    Reset,
+    Closed,
+    /// The answer is a record of TLS.
+    Tls,
+    /// A reason on which nothing depends, in words.
+    Other(String),
 }
 
 /// Why a response is no success.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum Objection {
     Status,
     Unless,
+    /// `unless` cannot read its body, which may have been cut.
+    Unreadable,
     /// It redirects to the login page.
     LoginPage,
     /// It lacks the value that `keep` has this name for.
@@ -68,33 +87,13 @@ impl HttpError {
     /// built-in client.
     pub(crate) fn of(request: &str, rejection: &Rejection) -> Option<HttpError> {
         HttpRequest::from_json(request)?;
-        HttpError::parse(&rejection.text)
+        serde_json::from_str(rejection.text.rsplit_once(DATA_SEPARATOR)?.1).ok()
     }
 
-    fn parse(text: &str) -> Option<HttpError> {
-        let (stage, text) = Stage::parse(text).unwrap_or((Stage::First, text));
-        if let Some(words) = text.strip_prefix(NO_RESPONSE) {
-            return Some(HttpError { stage, cause: Cause::NoResponse(words.to_owned()) });
-        }
-
-        let (before, text) =
-            text.strip_prefix("HTTP ").map(|rest| ("", rest)).or(text.split_once(" HTTP "))?;
-        let objection = match Vec::from_iter(before.split_whitespace())[..] {
-            [] => Objection::Status,
-            ["a", "match", "of", "`unless`", "in"] => Objection::Unless,
-            ["the", "login", "page", "by"] => Objection::LoginPage,
-            ["no", "value", "for", name, "in"] => Objection::NoValue(name.strip_prefix('$')?.to_owned()),
-            _ => return None,
-        };
-        let (status, text) = text.split_at_checked(3)?;
-        let (reason, body) = text.split_once(": ").unwrap_or((text, ""));
-        let cause = Cause::Response {
-            objection,
-            status: status.parse().ok()?,
-            reason: reason.trim().to_owned(),
-            body: body.to_owned(),
-        };
-        Some(HttpError { stage, cause })
+    /// Returns the form in which a history has the error.
+    pub(crate) fn to_rejection(&self, code: ErrorCode) -> Rejection {
+        let data = serde_json::to_string(self).expect("an error has only texts and numbers");
+        Rejection { code, text: format!("{self}{DATA_SEPARATOR}{data}") }
     }
 
     pub(crate) fn status(&self) -> Option<u16> {
@@ -108,10 +107,14 @@ impl HttpError {
     /// Returns the error with other words in place of those that the server has chosen.
     pub(crate) fn map_words(self, map: impl Fn(&str) -> String) -> HttpError {
         let cause = match self.cause {
-            Cause::Response { objection, status, reason, body } => {
-                Cause::Response { objection, status, reason: map(&reason), body: map(&body) }
-            }
-            Cause::NoResponse(words) => Cause::NoResponse(words),
+            Cause::Response { objection, status, reason, location, body } => Cause::Response {
+                objection,
+                status,
+                reason: map(&reason),
+                location: location.as_deref().map(&map),
+                body: map(&body),
+            },
+            Cause::NoResponse(silence) => Cause::NoResponse(silence),
         };
         HttpError { cause, ..self }
     }
@@ -136,29 +139,7 @@ impl Cause {
     /// With 408 and 499 it has only stopped waiting.
     pub(crate) fn is_refusal(&self) -> bool {
         self.status().is_some_and(|status| status < 499 && status != 408)
-    }
-}
-
-impl Stage {
-    /// Returns the stage with which a text begins, and the rest of that text.
-    fn parse(text: &str) -> Option<(Stage, &str)> {
-        let (words, rest) = text.split_once(": ")?;
-        let stage = match Vec::from_iter(words.split(' '))[..] {
-            ["an", "error", "at", "request", number] => Stage::Failed(number.parse().ok()?),
-            ["an", "unknown", "outcome", "at", "request", number] => Stage::InDoubt(number.parse().ok()?),
-            ["an", "error", "at", "login", "request", number] => {
-                Stage::Login { number: number.parse().ok()?, before: 1 }
-            }
-            ["an", "error", "at", "login", "request", number, "before", "request", before] => {
-                Stage::Login { number: number.parse().ok()?, before: before.parse().ok()? }
-            }
-            ["an", "error", "after", "a", "retry", "at", "request", number] => {
-                Stage::AfterRetry(number.parse().ok()?)
-            }
-            ["an", "error", "at", "page", number] => Stage::Page(number.parse().ok()?),
-            _ => return None,
-        };
-        Some((stage, rest))
+            && self.objection() != Some(&Objection::Unreadable)
     }
 }
 
@@ -183,15 +164,27 @@ impl fmt::Display for HttpError {
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Cause::NoResponse(words) => write!(f, "{NO_RESPONSE}{words}"),
-            Cause::Response { objection, status, reason, body } => {
+            Cause::NoResponse(silence) => {
+                let words = match silence {
+                    Silence::Reset => "connection reset",
+                    Silence::Closed => "the server closed the connection",
+                    Silence::Tls => SPEAKS_TLS,
+                    Silence::Other(words) => words,
+                };
+                write!(f, "no HTTP response: {words}")
+            }
+            Cause::Response { objection, status, reason, location, body } => {
                 match objection {
                     Objection::Status => {}
                     Objection::Unless => f.write_str("a match of `unless` in ")?,
+                    Objection::Unreadable => f.write_str("a body that `unless` cannot read in ")?,
                     Objection::LoginPage => f.write_str("the login page by ")?,
                     Objection::NoValue(name) => write!(f, "no value for ${name} in ")?,
                 }
                 f.write_str(format!("HTTP {status} {reason}").trim_end())?;
+                if let Some(location) = location {
+                    write!(f, " to {location}")?;
+                }
                 if body.is_empty() { Ok(()) } else { write!(f, ": {body}") }
             }
         }
@@ -203,30 +196,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_error_is_read_back_whatever_the_server_has_said() {
-        let stages = [
-            Stage::First,
-            Stage::Failed(2),
-            Stage::InDoubt(3),
-            Stage::Login { number: 2, before: 1 },
-            Stage::Login { number: 1, before: 4 },
-            Stage::AfterRetry(2),
-            Stage::Page(10),
-        ];
-        let objections =
-            [Objection::Status, Objection::Unless, Objection::LoginPage, Objection::NoValue("HTTP".into())];
-        let said = "an error at page 7: no value for $X in HTTP 500";
-        let responses = objections.map(|objection| Cause::Response {
-            objection,
-            status: 200,
-            reason: "HTTP 404".to_owned(),
+    fn an_error_is_read_from_its_data_whatever_the_server_has_said() {
+        let request = HttpRequest { is_marked: true, ..HttpRequest::default() }.to_json();
+        let said = "an error at page 7: HTTP 500\u{1e}{}";
+        let cause = Cause::Response {
+            objection: Objection::Status,
+            status: 404,
+            reason: "Not: found".to_owned(),
+            location: None,
             body: said.to_owned(),
-        });
-        for stage in stages {
-            for cause in responses.iter().cloned().chain([Cause::NoResponse(said.to_owned())]) {
-                let error = HttpError { stage, cause };
-                assert_eq!(HttpError::parse(&error.to_string()), Some(error));
-            }
-        }
+        };
+        let error = HttpError { stage: Stage::InDoubt(2), cause };
+        let rejection = error.to_rejection(ErrorCode::Crash);
+        assert_eq!(
+            rejection.words(),
+            format!("an unknown outcome at request 2: HTTP 404 Not: found: {said}")
+        );
+        assert_eq!(HttpError::of(&request, &rejection), Some(error));
+
+        let only_words = Rejection { text: rejection.words().to_owned(), ..rejection };
+        assert_eq!(HttpError::of(&request, &only_words), None);
     }
 }

@@ -101,6 +101,10 @@ impl Selector {
         matches!(self.kind, SelectorKind::Json(_) | SelectorKind::Regex(_))
     }
 
+    pub(crate) fn is_json(&self) -> bool {
+        matches!(self.kind, SelectorKind::Json(_))
+    }
+
     /// Returns the values of a body, without those that are null or empty.
     /// A body may be several JSON values in a row.
     pub(crate) fn select(&self, body: &str) -> Vec<Value> {
@@ -113,8 +117,7 @@ impl Selector {
         let mut values = Vec::new();
         match &self.kind {
             SelectorKind::Json(path) => {
-                let documents = serde_json::Deserializer::from_str(body.trim_start_matches('\u{feff}'));
-                for document in documents.into_iter::<Value>().map_while(Result::ok) {
+                for document in parse_documents(body).map_while(Result::ok) {
                     values.extend(path.query(&document).into_iter().cloned());
                 }
             }
@@ -136,6 +139,22 @@ impl Selector {
         };
         self.select_even_empty(body).into_iter().flat_map(to_items).collect()
     }
+}
+
+fn parse_documents(body: &str) -> impl Iterator<Item = serde_json::Result<Value>> {
+    serde_json::Deserializer::from_str(body.trim_start_matches('\u{feff}')).into_iter()
+}
+
+/// Returns the error at which a JSONPath stops reading a body. It selects nothing from there on.
+pub(crate) fn find_json_error(body: &str) -> Option<serde_json::Error> {
+    parse_documents(body).find_map(Result::err)
+}
+
+/// Returns whether a body begins like an object or a list of JSON, and not like `[info]` or `{'a': 1}`.
+pub(crate) fn is_meant_as_json(body: &str) -> bool {
+    let body = body.trim_start_matches('\u{feff}').trim_start();
+    let inner = body.trim_start_matches(|c: char| c == '{' || c == '[' || c.is_whitespace());
+    inner.len() < body.len() && (inner.is_empty() || inner.starts_with('"'))
 }
 
 /// Returns a text without its quotes, and any other value as JSON.

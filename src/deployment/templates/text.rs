@@ -35,6 +35,31 @@ enum Part {
     Named(String),
 }
 
+/// The value of a name, and where it comes from.
+#[derive(Clone, Debug)]
+pub(crate) struct NamedValue {
+    pub(crate) value: Value,
+    /// Whether it has a type of JSON. A header, a match or a variable of the environment is only characters.
+    pub(crate) is_typed: bool,
+    /// The path of the request whose response had it. As a link, it is relative to that.
+    pub(crate) base: String,
+}
+
+impl NamedValue {
+    /// Returns a value that comes from no response. It has no type.
+    pub(crate) fn new(value: impl Into<Value>) -> NamedValue {
+        NamedValue { value: value.into(), is_typed: false, base: "/".to_owned() }
+    }
+
+    fn escape(&self, syntax: Syntax, before: &str) -> String {
+        let text = to_text(&self.value);
+        if syntax == Syntax::Json && !self.is_typed && text.parse::<serde_json::Number>().is_ok() {
+            return text;
+        }
+        syntax.escape(&self.value, before)
+    }
+}
+
 /// The syntax of the text around a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Syntax {
@@ -154,7 +179,7 @@ impl TextTemplate {
     pub(crate) fn render(
         &self,
         request: &HttpRequest,
-        find_value: &dyn Fn(&str) -> Option<Value>,
+        find_value: &dyn Fn(&str) -> Option<NamedValue>,
         syntax: Syntax,
     ) -> Result<String, String> {
         let mut text = String::new();
@@ -164,7 +189,7 @@ impl TextTemplate {
                 Part::Variable(Variable::Id) => request.id.clone().ok_or("ID")?,
                 Part::Variable(Variable::Key) => to_text(request.key.as_ref().ok_or("KEY")?),
                 Part::Variable(Variable::SecondKey) => return Err("KEY2".to_owned()),
-                Part::Named(name) => syntax.escape(&find_value(name).ok_or(name)?, &text),
+                Part::Named(name) => find_value(name).ok_or(name)?.escape(syntax, &text),
             };
             text += &filled;
         }
@@ -201,7 +226,6 @@ impl Syntax {
                 let quoted = Value::from(text).to_string();
                 quoted[1..quoted.len() - 1].to_owned()
             }
-            Syntax::Json if text.parse::<serde_json::Number>().is_ok() => text,
             Syntax::Json => value.to_string(),
             Syntax::Xml => quick_xml::escape::escape(text.as_str()).into_owned(),
             Syntax::Header | Syntax::Plain => text,
@@ -233,7 +257,7 @@ mod tests {
         let values = Values { id: RequestId::Load(7), key: 1, second_key: 2 };
         let saved = TextTemplate::try_from(source.to_owned()).unwrap().fill_partly(&values);
         let template = TextTemplate::try_from(saved).unwrap();
-        template.render(&HttpRequest::default(), &|_| Some(value.clone()), syntax).unwrap()
+        template.render(&HttpRequest::default(), &|_| Some(NamedValue::new(value.clone())), syntax).unwrap()
     }
 
     #[test]
@@ -257,5 +281,7 @@ mod tests {
         {
             assert_eq!(render("$V", &value, Syntax::Json), expected);
         }
+        let typed = NamedValue { is_typed: true, ..NamedValue::new("17") };
+        assert_eq!(typed.escape(Syntax::Json, ""), "\"17\"");
     }
 }

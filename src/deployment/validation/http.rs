@@ -4,7 +4,7 @@ use super::{Validation, require};
 use crate::base::hash::IndexMap;
 use crate::deployment::http::validate_header;
 use crate::deployment::templates::{
-    Flow, NEXT, OFFSET, PAGE, RequestTemplate, TextTemplate, Variable, looks_like_request,
+    COUNTERS, Flow, NEXT, RequestTemplate, TextTemplate, Variable, looks_like_request,
 };
 use crate::deployment::{Check, Demand, Deployment};
 use crate::scenario::document::ScenarioError;
@@ -200,7 +200,7 @@ impl Deployment {
             "$NEXT is the value that `next` selects; add that key, as in next = \"$.cursor\"",
         )?;
         require(
-            check.layout.ids.is_some() || !(names.contains(&PAGE) || names.contains(&OFFSET)),
+            check.layout.ids.is_some() || !COUNTERS.iter().any(|counter| names.contains(counter)),
             path,
             "with $PAGE or $OFFSET, a page without records is the last; add `ids`, as in ids = \"$.items[*].title\"",
         )?;

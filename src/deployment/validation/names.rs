@@ -6,7 +6,7 @@
 use super::require;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::text::truncate_chars;
-use crate::deployment::templates::{Flow, NEXT, OFFSET, PAGE, is_name};
+use crate::deployment::templates::{COUNTERS, Flow, NEXT, is_name};
 use crate::deployment::{Deployment, Scalar};
 use crate::scenario::document::ScenarioError;
 
@@ -45,7 +45,7 @@ impl Deployment {
         }
 
         let mut of_listings = of_login;
-        of_listings.extend([NEXT, PAGE, OFFSET]);
+        of_listings.extend([NEXT].into_iter().chain(COUNTERS));
         for (name, check) in &self.checks {
             let names = check.request().into_iter().flat_map(|template| template.names());
             resolver.resolve(names, &format!("checks.{name}"), &of_listings)?;

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use super::HttpClient;
 use super::connection::Connection;
 use super::encoding::Message;
-use super::response::Response;
+use super::response::{Response, TLS_ERROR};
 use crate::base::text::truncate_chars;
-use crate::deployment::http::{CLOSED, Cause, HttpRequest, Objection, RESET, to_one_line};
+use crate::deployment::http::{Cause, HttpRequest, Objection, Silence, to_one_line};
 use crate::node::ErrorCode;
 use crate::process::read_clock;
 
@@ -104,11 +104,11 @@ impl<'a> Transport<'a> {
             && status != 408
             && !self.may_answer_duplicate(request, status);
         let location = if (300..400).contains(&status) { response.find_header("location") } else { None };
-        let target = location.map(|target| format!(" to {target}"));
         let cause = Cause::Response {
             objection,
             status,
-            reason: format!("{}{}", response.reason, target.unwrap_or_default()).replace(": ", " "),
+            reason: response.reason.clone(),
+            location: location.map(str::to_owned),
             body: truncate_chars(response.body.trim(), MAX_ERROR_CHARS).into_owned(),
         };
         Failure { cause, may_have_effect: response.is_repeated || !is_declined }
@@ -162,11 +162,12 @@ impl<'a> Transport<'a> {
 /// The words become a part of the digest, so they must not depend on the C library.
 fn to_cause(error: &io::Error) -> Cause {
     Cause::NoResponse(match error.kind() {
-        ErrorKind::ConnectionRefused => "connection refused".to_owned(),
-        ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => RESET.to_owned(),
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => "timed out".to_owned(),
-        ErrorKind::UnexpectedEof => CLOSED.to_owned(),
-        ErrorKind::Other => error.to_string(),
-        kind => kind.to_string(),
+        ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => Silence::Reset,
+        ErrorKind::UnexpectedEof => Silence::Closed,
+        TLS_ERROR => Silence::Tls,
+        ErrorKind::ConnectionRefused => Silence::Other("connection refused".to_owned()),
+        ErrorKind::TimedOut | ErrorKind::WouldBlock => Silence::Other("timed out".to_owned()),
+        ErrorKind::Other => Silence::Other(error.to_string()),
+        kind => Silence::Other(kind.to_string()),
     })
 }

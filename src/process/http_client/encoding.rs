@@ -1,16 +1,14 @@
 //! Turns a request into its bytes: fills in its names, and adds the headers and the cookies of the client.
 
-use serde_json::Value;
-
 use super::HttpClient;
 use super::links::resolve_link;
 use super::session::Session;
 use crate::deployment::http::selector::to_text;
 use crate::deployment::http::{HttpRequest, choose_content_type, is_write, validate_header};
-use crate::deployment::templates::{Syntax, TextTemplate};
+use crate::deployment::templates::{NamedValue, Syntax, TextTemplate};
 
 /// Returns the value of a name.
-type FindValue<'a> = &'a dyn Fn(&str) -> Option<Value>;
+type FindValue<'a> = &'a dyn Fn(&str) -> Option<NamedValue>;
 
 /// A request as it is sent.
 pub(super) struct Message {
@@ -73,10 +71,8 @@ impl Message {
         for (name, value) in &chosen.0 {
             headers.set(name, value.clone());
         }
-        let mut cookies = Vec::from_iter(chosen.get("cookie").map(str::to_owned));
-        cookies.extend(session.list_cookies(&path));
-        if !cookies.is_empty() {
-            headers.set("Cookie", cookies.join("; "));
+        if let Some(cookies) = session.cookies.to_header(&path, chosen.get("cookie")) {
+            headers.set("Cookie", cookies);
         }
 
         let lines: String = headers.0.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
@@ -105,8 +101,9 @@ fn render_path(request: &HttpRequest, find_value: FindValue<'_>) -> Result<Strin
     if request.is_template
         && let Some((name, rest)) = TextTemplate::try_from(request.path.clone())?.split_first_name()
     {
-        let link = to_text(&find_value(name).ok_or_else(|| describe_missing(name.to_owned()))?);
-        let start = resolve_link("/", &link).unwrap_or_else(|| format!("/{link}"));
+        let link = find_value(name).ok_or_else(|| describe_missing(name.to_owned()))?;
+        let start = resolve_link(&link.base, &to_text(&link.value))
+            .ok_or_else(|| format!("nothing was sent, because ${name} is no link"))?;
         return Ok(start + &rest.render(request, find_value, Syntax::Url).map_err(describe_missing)?);
     }
     render(&request.path, request, find_value, Syntax::Url)

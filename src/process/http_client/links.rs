@@ -1,25 +1,22 @@
 //! Links in responses.
 //! The client talks only to its node, so of a link it uses the path and the query, and never the host.
 
-/// Returns the path and the query to which a link in the response for `base` leads, or `None` if the text is
-/// no link.
-pub(super) fn resolve_link(base: &str, link: &str) -> Option<String> {
-    let link = link.trim().split('#').next().unwrap_or_default();
-    if let Some(rest) = ["http://", "https://", "//"].iter().find_map(|start| link.strip_prefix(start)) {
-        let target = &rest[rest.find(['/', '?']).unwrap_or(rest.len())..];
-        return Some(format!("/{}", target.strip_prefix('/').unwrap_or(target)));
-    }
+use url::{Position, Url};
 
-    let base = without_query(base);
-    if link.starts_with('/') {
-        Some(link.to_owned())
-    } else if link.starts_with('?') {
-        Some(format!("{base}{link}"))
-    } else if link.contains('?') {
-        Some(format!("{}/{}", base.rsplit_once('/')?.0, link.trim_start_matches("./")))
-    } else {
-        None
+/// Returns a URL for a path of the node. Its scheme is https, so that cookies with `Secure` count.
+pub(super) fn to_url(path: &str) -> Url {
+    let path = path.strip_prefix('/').unwrap_or(path);
+    Url::parse(&format!("https://node/{path}")).expect("any text after the slash is a path")
+}
+
+/// Returns the path and the query to which a link in the response for `base` leads, or `None` if the text is
+/// no link of HTTP.
+pub(super) fn resolve_link(base: &str, link: &str) -> Option<String> {
+    let url = to_url(base).join(link).ok()?;
+    if !matches!(url.scheme(), "http" | "https") {
+        return None;
     }
+    Some(url[Position::BeforePath..Position::AfterQuery].to_owned())
 }
 
 pub(super) fn without_query(path: &str) -> &str {
@@ -27,6 +24,9 @@ pub(super) fn without_query(path: &str) -> &str {
 }
 
 /// Returns the target that has the relation `next` in the value of a header Link (RFC 8288).
+///
+/// No library fits: `parse_link_header` splits a target at its commas, and `nom-rfc8288` needs a second
+/// version of `nom`.
 pub(super) fn find_next_link(header: &str) -> Option<&str> {
     let is_next = |parameter: &str| {
         parameter.split_once('=').is_some_and(|(name, relations)| {
@@ -49,7 +49,10 @@ mod tests {
             ("//other.test?page=2", Some("/?page=2")),
             ("?page=2", Some("/api/notes?page=2")),
             ("notes?page=2", Some("/api/notes?page=2")),
-            ("eyJpZCI6N30=", None),
+            ("notes/2", Some("/api/notes/2")),
+            ("../v2/notes", Some("/v2/notes")),
+            ("HTTP://my_app:8000/a b", Some("/a%20b")),
+            ("mailto:ann@example.test", None),
         ] {
             assert_eq!(resolve_link("/api/notes?page=1", link).as_deref(), path);
         }

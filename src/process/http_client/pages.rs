@@ -8,9 +8,9 @@ use super::response::Response;
 use crate::base::hash::IndexSet;
 use crate::deployment::http::selector::to_text;
 use crate::deployment::http::{
-    Cause, Gap, HttpRequest, HttpResponse, Layout, MAX_LISTING_BYTES, MAX_PAGES, Stage,
+    Cause, Gap, HttpRequest, HttpResponse, Layout, MAX_LISTING_BYTES, MAX_PAGES, Selector, Stage,
 };
-use crate::deployment::templates::{NEXT, OFFSET, PAGE, TextTemplate};
+use crate::deployment::templates::{COUNTERS, NEXT, NamedValue, OFFSET, PAGE, PAGE0, TextTemplate};
 
 /// A listing that is being read.
 pub(super) struct Pager<'a> {
@@ -23,9 +23,8 @@ pub(super) struct Pager<'a> {
     next: Value,
     /// The links or the cursors of the pages so far.
     visited: IndexSet<String>,
-    /// The records of the latest page.
-    records: Vec<Value>,
-    record_count: usize,
+    /// The records that `ids` selects in each page.
+    records: Vec<Vec<Value>>,
     byte_count: usize,
 }
 
@@ -35,7 +34,7 @@ enum Paging {
     Links,
     /// With `$NEXT`.
     Cursor,
-    /// With `$PAGE` or `$OFFSET`.
+    /// With `$PAGE`, `$PAGE0` or `$OFFSET`.
     Numbers,
 }
 
@@ -52,7 +51,7 @@ impl<'a> Pager<'a> {
         };
         let paging = if has(NEXT) {
             Paging::Cursor
-        } else if has(PAGE) || has(OFFSET) {
+        } else if COUNTERS.into_iter().any(has) {
             Paging::Numbers
         } else {
             Paging::Links
@@ -65,7 +64,6 @@ impl<'a> Pager<'a> {
             next: Value::Null,
             visited: IndexSet::default(),
             records: Vec::new(),
-            record_count: 0,
             byte_count: 0,
         }
     }
@@ -89,10 +87,12 @@ impl<'a> Pager<'a> {
             (Paging::Cursor, Value::Null) => request.path = without_cursor(&request.path),
             (Paging::Links | Paging::Cursor | Paging::Numbers, _) => {}
         }
+        let is_typed = self.layout.next.as_ref().is_some_and(Selector::is_json);
         let values = [
-            (NEXT, self.next.clone()),
-            (PAGE, (self.page_count() + 1).into()),
-            (OFFSET, self.record_count.into()),
+            (NEXT, NamedValue { is_typed, ..NamedValue::new(self.next.clone()) }),
+            (PAGE, NamedValue::new(self.page_count() + 1)),
+            (PAGE0, NamedValue::new(self.page_count())),
+            (OFFSET, NamedValue::new(self.records.iter().map(Vec::len).sum::<usize>())),
         ];
         (request, values.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
     }
@@ -105,11 +105,10 @@ impl<'a> Pager<'a> {
     pub(super) fn add_page(&mut self, page: Response) -> Turn {
         let records = self.layout.ids.as_ref().map(|ids| ids.select_records(&page.body)).unwrap_or_default();
         // Some servers answer with the last page for each number beyond it.
-        if self.paging == Paging::Numbers && self.response.is_some() && records == self.records {
+        if self.paging == Paging::Numbers && self.records.last() == Some(&records) {
             return Turn::End;
         }
-        self.record_count += records.len();
-        self.records = records;
+        self.records.push(records);
         self.byte_count += serde_json::to_string(&page.body).map_or(0, |json| json.len());
 
         let turn = self.turn(&page);
@@ -133,7 +132,7 @@ impl<'a> Pager<'a> {
 
     /// Finds the page after this one.
     fn turn(&mut self, page: &Response) -> Result<Turn, Gap> {
-        let is_empty = self.layout.ids.is_some() && self.records.is_empty();
+        let is_empty = self.layout.ids.is_some() && self.records.last().is_some_and(Vec::is_empty);
         if self.paging == Paging::Numbers {
             if is_empty {
                 return Ok(Turn::End);
@@ -163,12 +162,37 @@ impl<'a> Pager<'a> {
         if self.paging == Paging::Cursor {
             return Ok(Some(next));
         }
-        let path = next.as_str().and_then(|link| resolve_link(&page.path, link));
+        // A bare word would be a valid link, but as a value of `next` it is a cursor.
+        let is_link = |text: &&str| self.layout.next.is_none() || text.contains(['/', '?']);
+        let path = next.as_str().filter(is_link).and_then(|link| resolve_link(&page.path, link));
         path.map(|path| Some(path.into())).ok_or_else(|| Gap::NoLink(to_text(&next)))
+    }
+
+    /// Returns whether it is whole, but has several pages, between which a record may have moved.
+    pub(super) fn needs_confirmation(&self) -> bool {
+        self.response.as_ref().is_some_and(|response| !response.pages.is_empty() && response.gap.is_none())
     }
 
     pub(super) fn into_response(self) -> HttpResponse {
         self.response.unwrap_or_default()
+    }
+
+    /// Returns the response of a second reading. It also has the pages of the first, if those differ.
+    /// Only the check knows whether the difference matters.
+    pub(super) fn into_confirmation(self, first: Pager<'_>) -> HttpResponse {
+        let has_same_records = self.layout.ids.is_some() && self.records == first.records;
+        let byte_count = self.byte_count + first.byte_count;
+        let first = first.into_response();
+        let mut second = self.into_response();
+        if has_same_records || (first.body == second.body && first.pages == second.pages) {
+            return second;
+        }
+        if byte_count > MAX_LISTING_BYTES {
+            second.gap = Some(Gap::TooLong);
+        } else {
+            second.earlier_pages = [vec![first.body], first.pages].concat();
+        }
+        second
     }
 }
 

@@ -1,15 +1,19 @@
 //! Reads one response of HTTP/1.0 or 1.1.
 //! `httparse` parses it, and this module finds the end of its body (RFC 9112, section 6.3).
 
+use std::ffi::OsStr;
 use std::io::{self, BufRead, ErrorKind, Read};
+use std::os::unix::ffi::OsStrExt as _;
 
 use cookie::Cookie;
 use flate2::read::{MultiGzDecoder, ZlibDecoder};
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
-use crate::deployment::http::selector::SelectorKind;
-use crate::deployment::http::{Gap, HttpResponse, MAX_BODY_BYTES, SPEAKS_TLS, Selector};
+use super::cookies::parse_cookie;
+use crate::base::text::file_names::from_os;
+use crate::deployment::http::selector::{SelectorKind, find_json_error, is_meant_as_json};
+use crate::deployment::http::{Gap, HttpResponse, MAX_BODY_BYTES, MAX_LISTING_BYTES, Selector};
 use crate::deployment::templates::Syntax;
 use crate::process::line::shorten_line;
 
@@ -19,6 +23,12 @@ const MAX_HEAD_BYTES: usize = 256 << 10;
 /// The first bytes of an alert and of a handshake of TLS.
 const TLS_RECORD_TYPES: [u8; 2] = [21, 22];
 
+/// The picture of the control character 0 in Unicode. Those of the others follow it.
+const FIRST_PICTURE: u32 = 0x2400;
+
+/// The kind of the error for an answer that is a record of TLS.
+pub(super) const TLS_ERROR: ErrorKind = ErrorKind::InvalidData;
+
 #[derive(Debug, Default)]
 pub(super) struct Response {
     pub(super) status: u16,
@@ -27,6 +37,8 @@ pub(super) struct Response {
     pub(super) headers: Vec<(String, String)>,
     pub(super) body: String,
     pub(super) is_truncated: bool,
+    /// Whether only the end of the connection has ended the body, as it does if the server is killed.
+    pub(super) may_be_cut: bool,
     /// The content coding of a body that could not be decoded.
     pub(super) coding: Option<String>,
     /// Whether the connection can carry another request.
@@ -51,7 +63,16 @@ impl Response {
 
     pub(super) fn list_cookies(&self) -> impl Iterator<Item = Cookie<'_>> {
         let lines = self.list_headers("set-cookie").filter(|line| !line.contains(char::is_control));
-        lines.filter_map(|line| Cookie::parse(line).ok())
+        lines.filter_map(parse_cookie)
+    }
+
+    /// Returns whether the body may have a value for a selector that cannot be read.
+    /// A whole body that is not meant as JSON, such as "OK", has no value for a JSONPath.
+    pub(super) fn may_hide_value(&self, selector: &Selector) -> bool {
+        let is_missing = self.may_be_cut && self.body.trim().is_empty();
+        let is_broken =
+            selector.is_json() && is_meant_as_json(&self.body) && find_json_error(&self.body).is_some();
+        selector.is_for_body() && (is_missing || is_broken || self.is_truncated || self.coding.is_some())
     }
 
     /// Returns the values that are neither null nor empty.
@@ -82,6 +103,7 @@ impl From<Response> for HttpResponse {
             body,
             is_truncated,
             pages: Vec::new(),
+            earlier_pages: Vec::new(),
             gap: coding.map(Gap::Encoded),
             is_repeated,
         }
@@ -100,7 +122,7 @@ fn decode_entities(value: Value) -> Value {
 /// Reads the response to a request with this method. One that ends before its announced end is an error.
 pub(super) fn read_response(input: &mut dyn BufRead, method: &str) -> io::Result<Response> {
     if input.fill_buf()?.first().is_some_and(|byte| TLS_RECORD_TYPES.contains(byte)) {
-        return Err(io::Error::other(SPEAKS_TLS));
+        return Err(TLS_ERROR.into());
     }
     loop {
         let mut bytes = Vec::new();
@@ -144,6 +166,7 @@ fn read_body(
         !has("connection", "close") && (head.version == Some(1) || has("connection", "keep-alive"));
 
     let mut body = Vec::new();
+    let mut may_be_cut = false;
     match find("content-length") {
         _ if method == "HEAD" || matches!(status, 204 | 304) => {}
         _ if has("transfer-encoding", "chunked") => read_chunks(input, &mut body)?,
@@ -155,6 +178,7 @@ fn read_body(
         None => {
             input.take(MAX_BODY_BYTES as u64 + 1).read_to_end(&mut body)?;
             keeps_connection = false;
+            may_be_cut = true;
         }
     }
     let is_incomplete = body.len() > MAX_BODY_BYTES;
@@ -162,8 +186,12 @@ fn read_body(
     if let Some(decoded) = coding.as_ref().and_then(|coding| decode(coding, &body)) {
         (body, coding) = (decoded, None);
     }
-    let is_truncated = is_incomplete || body.len() > MAX_BODY_BYTES;
+    let is_too_long = is_incomplete || body.len() > MAX_BODY_BYTES;
     body.truncate(MAX_BODY_BYTES);
+    let mut body = to_lossless_text(&body);
+    // A byte that is no text has grown to several, and a line of a client has a limit.
+    let is_truncated = is_too_long || body.len() > MAX_LISTING_BYTES;
+    body.truncate(body.floor_char_boundary(MAX_LISTING_BYTES));
 
     let to_pair = |header: &httparse::Header<'_>| {
         (header.name.to_owned(), String::from_utf8_lossy(header.value).into_owned())
@@ -172,15 +200,28 @@ fn read_body(
         status,
         reason: head.reason.unwrap_or_default().to_owned(),
         headers: head.headers.iter().map(to_pair).collect(),
-        // JSON needs six bytes for such a character, so a body of them would exceed the longest line of a
-        // client.
-        body: String::from_utf8_lossy(&body)
-            .replace(|c: char| c < ' ' && !c.is_ascii_whitespace(), "\u{fffd}"),
+        body,
+        may_be_cut,
         is_truncated,
         coding,
         keeps_connection: keeps_connection && !is_incomplete,
         ..Response::default()
     })
+}
+
+/// Returns bytes as a text in which different bytes stay different, so that checks can compare it.
+///
+/// A byte that is not UTF-8 becomes a character that reports show as `\xff`. A control character becomes its
+/// picture, such as ␛, because JSON would need six bytes for it.
+fn to_lossless_text(bytes: &[u8]) -> String {
+    let to_visible = |character: char| {
+        if character >= ' ' || character.is_ascii_whitespace() {
+            return character;
+        }
+        char::from_u32(FIRST_PICTURE + u32::from(character)).expect("a picture is no surrogate")
+    };
+    let text = from_os(OsStr::from_bytes(bytes));
+    text.chars().map(to_visible).collect()
 }
 
 /// A proxy may repeat the length in a list (RFC 9110, section 8.6).
@@ -312,6 +353,29 @@ mod tests {
             assert!(
                 response.is_truncated && !response.keeps_connection && response.body.len() == MAX_BODY_BYTES
             );
+        }
+    }
+
+    #[test]
+    fn different_bytes_give_different_texts() {
+        let texts = std::collections::BTreeSet::from_iter((0..=255).map(|byte| to_lossless_text(&[byte])));
+        assert_eq!(texts.len(), 256);
+    }
+
+    #[test]
+    fn a_body_that_is_cut_or_broken_may_hide_a_value() {
+        let selector = Selector::try_from("$.errors".to_owned()).unwrap();
+        for (rest, may_hide) in [
+            ("\r\n", true),
+            ("\r\n{\"err", true),
+            ("Content-Length: 10\r\n\r\n[\"\\ud83d\"]", true),
+            ("Content-Encoding: br\r\n\r\nx", true),
+            ("\r\n{}", false),
+            ("\r\nOK", false),
+            ("Content-Length: 0\r\n\r\n", false),
+        ] {
+            let response = read(&format!("HTTP/1.0 200 OK\r\n{rest}")).unwrap();
+            assert_eq!(response.may_hide_value(&selector), may_hide, "{rest}");
         }
     }
 

@@ -1,15 +1,12 @@
-//! What a client knows after its login: the values that it has kept, and its cookies. It sends nothing.
+//! What a client remembers between flows: the values of its login, and its cookies. It sends nothing.
 
-use cookie::Cookie;
-use cookie::time::OffsetDateTime;
-use serde_json::Value;
-
+use super::cookies::Cookies;
 use super::links::{resolve_link, without_query};
 use super::response::{Response, decode_cookie};
 use super::{HttpClient, Kept};
-use crate::base::hash::IndexMap;
 use crate::deployment::http::selector::{SelectorKind, to_text};
 use crate::deployment::http::{Cause, HttpRequest, Objection, Selector, is_write};
+use crate::deployment::templates::NamedValue;
 
 /// The last segments of paths that are login pages, without `-`, `_` and an extension.
 const LOGIN_WORDS: [&str; 3] = ["login", "logon", "signin"];
@@ -22,8 +19,7 @@ pub(super) struct Session<'a> {
     settings: &'a HttpClient,
     is_open: bool,
     kept: Kept,
-    /// The value of each cookie, by its path and its name.
-    cookies: IndexMap<(String, String), String>,
+    pub(super) cookies: Cookies,
     /// The target to which a successful login redirects, which is then no login page.
     landing: Option<String>,
     new_secrets: Vec<String>,
@@ -35,7 +31,7 @@ impl<'a> Session<'a> {
             settings,
             is_open: false,
             kept: Kept::default(),
-            cookies: IndexMap::default(),
+            cookies: Cookies::default(),
             landing: None,
             new_secrets: Vec::new(),
         }
@@ -51,7 +47,7 @@ impl<'a> Session<'a> {
 
     pub(super) fn reset(&mut self) {
         self.kept.clear();
-        self.cookies.clear();
+        self.cookies = Cookies::default();
     }
 
     pub(super) fn begin(&mut self) {
@@ -71,7 +67,7 @@ impl<'a> Session<'a> {
     }
 
     pub(super) fn keep(&mut self, values: Kept) {
-        self.new_secrets.extend(values.values().map(to_text));
+        self.new_secrets.extend(values.values().map(|kept| to_text(&kept.value)));
         self.kept.extend(values);
     }
 
@@ -81,49 +77,31 @@ impl<'a> Session<'a> {
 
     /// Returns a value that the login has kept, or a variable of the environment.
     #[expect(clippy::disallowed_methods, reason = "a traced client has the environment of its run")]
-    pub(super) fn find_value(&self, name: &str) -> Option<Value> {
+    pub(super) fn find_value(&self, name: &str) -> Option<NamedValue> {
         if let Some(value) = self.kept.get(name) {
             return Some(value.clone());
         }
         let name = self.settings.variables.iter().find(|variable| *variable == name)?;
-        std::env::var(name).ok().map(Value::from)
+        std::env::var(name).ok().map(NamedValue::new)
     }
 
     /// Returns the first value of a response. A cookie may also have come with an earlier one.
-    pub(super) fn select(&self, selector: &Selector, response: &Response) -> Option<Value> {
-        response.select_all(selector).into_iter().next().or_else(|| {
-            let SelectorKind::Cookie(wanted) = &selector.kind else { return None };
-            self.cookies.iter().find(|((_, name), _)| name == wanted).map(|(_, value)| decode_cookie(value))
-        })
+    pub(super) fn select(&self, selector: &Selector, response: &Response) -> Option<NamedValue> {
+        let value = response.select_all(selector).into_iter().next().or_else(|| {
+            let SelectorKind::Cookie(name) = &selector.kind else { return None };
+            self.cookies.find(name).map(decode_cookie)
+        })?;
+        Some(NamedValue { value, is_typed: selector.is_json(), base: response.path.clone() })
     }
 
-    /// Stores the cookies of a response. There is one host and no TLS, so `Domain` and `Secure` are ignored.
     pub(super) fn take_cookies(&mut self, response: &Response) {
-        if !self.has_login() {
-            return;
-        }
         for cookie in response.list_cookies() {
-            let key = (cookie.path().unwrap_or("/").to_owned(), cookie.name().to_owned());
-            let value = cookie.value().to_owned();
-            if has_expired(&cookie) {
-                self.cookies.shift_remove(&key);
-            } else if self.cookies.get(&key) != Some(&value) {
-                if value.len() >= MIN_SECRET_COOKIE_BYTES {
-                    self.new_secrets.push(value.clone());
-                }
-                self.cookies.insert(key, value);
+            let value = cookie.value();
+            if value.len() >= MIN_SECRET_COOKIE_BYTES && self.cookies.find(cookie.name()) != Some(value) {
+                self.new_secrets.push(value.to_owned());
             }
+            self.cookies.add(cookie, &response.path);
         }
-    }
-
-    /// Returns `name=value` for each cookie of a path (RFC 6265, section 5.1.4).
-    pub(super) fn list_cookies(&self, path: &str) -> Vec<String> {
-        let covers = |scope: &str| {
-            let rest = without_query(path).strip_prefix(scope);
-            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || scope.ends_with('/'))
-        };
-        let cookies = self.cookies.iter().filter(|((scope, _), _)| covers(scope));
-        cookies.map(|((_, name), value)| format!("{name}={value}")).collect()
     }
 
     /// Records where the response to the credentials leads, if that is `/` or the request's own `ok` calls it
@@ -162,22 +140,12 @@ fn is_page_of(path: &str, target: &str) -> bool {
         && first_parameter.is_none_or(|first| target.split(['?', '&']).any(|other| other == first))
 }
 
-fn has_expired(cookie: &Cookie<'_>) -> bool {
-    match (cookie.max_age(), cookie.expires_datetime()) {
-        (Some(age), _) => !age.is_positive(),
-        (None, Some(end)) => end <= OffsetDateTime::now_utc(),
-        (None, None) => false,
-    }
-}
-
 /// Returns the path and the query to which a response redirects.
 fn find_target(response: &Response) -> Option<String> {
     if !(300..400).contains(&response.status) {
         return None;
     }
-    let link = response.find_header("location")?;
-    // A bare name is a relative link here, since it cannot be a cursor.
-    resolve_link(&response.path, link).or_else(|| resolve_link(&response.path, &format!("{link}?")))
+    resolve_link(&response.path, response.find_header("location")?)
 }
 
 /// Returns a path without its query and a last slash.

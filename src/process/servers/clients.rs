@@ -283,9 +283,21 @@ impl Clients {
         self.schedule_attempt(site, index, request, now);
     }
 
-    fn schedule_attempt(&mut self, site: &mut Site, index: usize, mut request: OpenRequest, now: Time) {
+    fn schedule_attempt(&mut self, site: &mut Site, index: usize, request: OpenRequest, now: Time) {
         let at = now.max(self.list[index].backoff_until);
         site.agenda.add(at, Event::Client(index));
+        self.start_timeout(site, index, request, at);
+    }
+
+    /// Starts the timeout of a listing again, because each of its pages is a request of its own.
+    pub(super) fn begin_next_page(&mut self, site: &mut Site, index: usize, now: Time) {
+        let Some(request) = self.take_request(site, index) else { return };
+        site.timeline.latest_page_at = now;
+        self.start_timeout(site, index, request, now);
+    }
+
+    /// Gives a client its request, and schedules the end of this attempt if another one may follow.
+    fn start_timeout(&mut self, site: &mut Site, index: usize, mut request: OpenRequest, at: Time) {
         // An attempt that is slow, and not stuck, must get its time in the end.
         let timeout =
             Span::from_nanos(self.timeout.as_nanos().saturating_mul(u64::from(request.retry_count) + 1));

@@ -107,7 +107,11 @@ impl Checks {
         if let Baseline::Recording(listed) = &site.run.baseline {
             return record_listing(&mut lock(listed), name, check, listing, history).map(|()| None);
         }
-        if let Some(objection) = listing.describe_gap(check) {
+        if let Some(objection) = listing
+            .describe_gap(check)
+            .or_else(|| listing.describe_unreadable_page(check))
+            .or_else(|| listing.describe_change(check, history))
+        {
             return Err(objection);
         }
         match &check.demand {
@@ -174,6 +178,12 @@ impl Checks {
             }
             .find_objection()
         };
+        if let Some(Objection::Mismatch(Mismatch { outlook, .. }) | Objection::Unclear { outlook, .. }) =
+            &objection
+            && let Some(unclear) = listing.describe_broken_json(check, *outlook)
+        {
+            return Err(unclear);
+        }
         match objection {
             Some(Objection::Mismatch(mut mismatch)) => {
                 if let Some(objection) = find_wrong_ids(site, check, listing, writes) {

@@ -20,7 +20,7 @@ pub(super) fn describe_http_error(deployment: &Deployment, request: &Body, rejec
 }
 
 fn quote(rejection: &Rejection, advice: Option<String>) -> String {
-    let words = format!("got {}", shorten(&to_quote(&rejection.text)));
+    let words = format!("got {}", shorten(&to_quote(rejection.words())));
     match advice {
         Some(advice) if words.ends_with('.') => format!("{words} {advice}"),
         Some(advice) => format!("{words}. {advice}"),

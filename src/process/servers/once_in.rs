@@ -8,6 +8,7 @@ use super::writes::{Effect, Fate, Write, list_effects};
 use crate::base::hash::IndexMap;
 use crate::deployment::Check;
 use crate::deployment::http::{HttpRequest, KIND_SEPARATOR};
+use crate::deployment::templates::PAGE;
 use crate::process::Body;
 use crate::process::line::shorten;
 use crate::process::virtual_time::checks::Outlook;
@@ -21,6 +22,8 @@ use records::{Counts, IdFinder};
 
 /// Number of ids that must all be wrong in the same way before the listing is suspected, and not the system.
 const MIN_IDS_FOR_ADVICE: usize = 5;
+
+const PAGE_ZERO_ADVICE: &str = "$PAGE counts from 1; if the first page has the number 0, write $PAGE0";
 
 /// A listing, and the writes that it is compared with.
 pub(super) struct Comparison<'a> {
@@ -108,6 +111,9 @@ impl Comparison<'_> {
                 text += &format!(". It has only {} records from one end of the run", listed.len());
                 return Some(Objection::Unclear { text, advice: self.advise_on_pages(), outlook });
             }
+            if !self.has_faults && self.may_lack_page_zero(&flawed) {
+                return Some(Objection::Unclear { text, advice: PAGE_ZERO_ADVICE.to_owned(), outlook });
+            }
             text += &self.explain_loss(write, &listed, &peers);
         }
         Some(Objection::Mismatch(Mismatch { text, identity, cited: vec![write.position], outlook }))
@@ -149,6 +155,21 @@ impl Comparison<'_> {
             && !(has_one_before(listed, lost) && has_one_before(lost, listed))
     }
 
+    fn begins_with_page_one(&self) -> bool {
+        self.check.request().is_some_and(|request| request.names().any(|name| name == PAGE))
+    }
+
+    /// Returns whether the lost writes would make up a page before the first one that was read.
+    fn may_lack_page_zero(&self, lost: &[&Write]) -> bool {
+        let Some(ids) = &self.check.layout.ids else { return false };
+        let mut sizes = self.outputs.iter().map(|page| ids.select_records(page).len());
+        let first_size = sizes.next().unwrap_or_default();
+        // Only a page that another one follows shows the size of a full one.
+        let is_full = sizes.next().is_some_and(|size| size > 0);
+        let is_one_page = if is_full { lost.len() == first_size } else { lost.len() >= first_size };
+        is_one_page && self.begins_with_page_one()
+    }
+
     fn advise_on_pages(&self) -> String {
         match &self.check.layout.next {
             Some(next) => format!("if the listing has more pages, correct `next`: `{next}` selects nothing in the first one"),
@@ -171,6 +192,8 @@ impl Comparison<'_> {
             String::new()
         } else if is_update && listed.iter().any(is_overwritten) {
             ". If a write replaces the value of its key, use `latest_in`".to_owned()
+        } else if self.begins_with_page_one() {
+            format!(". {PAGE_ZERO_ADVICE}")
         } else if self.may_have_more_pages && listed.len() >= MIN_IDS_FOR_ADVICE {
             format!(". It has {} records; {}", listed.len(), self.advise_on_pages())
         } else {

@@ -16,7 +16,7 @@ use crate::node::{ErrorCode, Rejection};
 use crate::process::ErasedWorkload;
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::failures::to_process_end;
-use crate::process::http_client::SecretsLine;
+use crate::process::http_client::{ErrorLine, PAGE_LINE, SecretsLine};
 use crate::process::line::{parse_response, shorten_line, type_tag};
 use crate::process::stderr::Destination;
 use crate::process::system::ClientKind;
@@ -32,6 +32,10 @@ fn parse_client_line(
     request: &Body,
     line: &[u8],
 ) -> Result<Result<Body, Rejection>, String> {
+    if let Some(rejection) = ErrorLine::parse(line) {
+        return Ok(Err(rejection));
+    }
+
     type Object = serde_json::Map<String, serde_json::Value>;
     let text = std::str::from_utf8(line).unwrap_or_default().trim();
     let Ok(fields) = serde_json::from_str::<Object>(text) else {
@@ -73,6 +77,9 @@ impl Clients {
             && let Some(SecretsLine { secrets }) = SecretsLine::parse(line)
         {
             return secrets.iter().for_each(|secret| site.run.secrets.add(secret));
+        }
+        if site.deployment.clients.http.is_some() && line == PAGE_LINE.as_bytes() {
+            return self.begin_next_page(site, index, ctx.host_time());
         }
         let (me, now, judge) = (ctx.me(), ctx.host_time(), site.run.judge);
         let name = self.list[index].name;

@@ -76,7 +76,7 @@ impl Secrets {
     pub(crate) fn mask_error(&self, request: &Body, rejection: Rejection) -> Rejection {
         match HttpError::of(&request.text, &rejection) {
             Some(error) if !self.0.is_empty() => {
-                Rejection { text: error.map_words(|words| self.mask(words)).to_string(), ..rejection }
+                error.map_words(|words| self.mask(words)).to_rejection(rejection.code)
             }
             Some(_) | None => rejection,
         }

@@ -11,6 +11,7 @@ mod folders;
 mod http;
 mod http_flows;
 mod http_listings;
+mod http_reading;
 mod machines;
 mod one_client;
 mod patience;

@@ -1,6 +1,6 @@
 //! What a check has read: the output of its command, or the responses of one node to its final requests.
 //!
-//! This module compares texts, and knows no write.
+//! This module compares texts, and knows nothing of the outcomes of writes.
 
 use serde_json::Value;
 
@@ -8,8 +8,10 @@ use super::{Mismatch, Objection};
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::text::printable;
-use crate::deployment::http::selector::to_text;
-use crate::deployment::http::{Gap, HttpError, HttpRequest, HttpResponse, MAX_PAGES, Stage, to_one_line};
+use crate::deployment::http::selector::{find_json_error, is_meant_as_json, to_text};
+use crate::deployment::http::{
+    Gap, HttpError, HttpRequest, HttpResponse, MAX_PAGES, Stage, to_one_line, to_quote,
+};
 use crate::deployment::templates::RequestTemplate;
 use crate::deployment::{Check, Demand, Deployment};
 use crate::node::Rejection;
@@ -17,8 +19,10 @@ use crate::process::Body;
 use crate::process::line::shorten;
 use crate::process::servers::clients::Clients;
 use crate::process::servers::host_shell::SPARE_HOST;
+use crate::process::servers::once_in::records::IdFinder;
 use crate::process::servers::site::Site;
 use crate::process::servers::tasks::TaskEnd;
+use crate::process::servers::writes::list_writes;
 use crate::process::virtual_time::checks::Outlook;
 use crate::workload::{Entry, Outcome, Phase};
 
@@ -44,6 +48,8 @@ pub(in crate::process::servers) struct Listing {
 pub(in crate::process::servers) struct Part {
     /// At least one text.
     pub(in crate::process::servers) pages: Vec<String>,
+    /// The pages of a reading just before, unless they are known to have had the same records.
+    earlier_pages: Vec<String>,
     /// `None` if it is for all keys.
     key: Option<Value>,
     /// The position of the response in the history.
@@ -61,11 +67,13 @@ enum Defect {
 
 impl Part {
     fn of_response(json: &str, key: Option<Value>, position: usize) -> Part {
+        let mut earlier_pages = Vec::new();
         let (pages, defect) = if let Ok(response) = serde_json::from_str::<HttpResponse>(json)
             && json.contains("\"http_ok\"")
         {
             let defect =
                 if response.is_truncated { Some(Defect::Truncated) } else { response.gap.map(Defect::Gap) };
+            earlier_pages = response.earlier_pages;
             ([vec![response.body], response.pages].concat(), defect)
         } else {
             let fields: Value = serde_json::from_str(json).unwrap_or_default();
@@ -76,7 +84,7 @@ impl Part {
                 Some(_) | None => (vec![String::new()], Some(Defect::NoBody(json.to_owned()))),
             }
         };
-        Part { pages, key, read: Some(position), defect }
+        Part { pages, earlier_pages, key, read: Some(position), defect }
     }
 
     /// Returns whether it would show the writes to a key.
@@ -86,10 +94,14 @@ impl Part {
 
     /// Returns the text that replicas must agree on.
     fn to_compared(&self, check: &Check) -> String {
-        let Some(ids) = &check.layout.ids else { return self.pages.join("\n") };
-        let records = self.pages.iter().flat_map(|page| ids.select_records(page));
-        Vec::from_iter(records.map(|record| to_text(&record))).join("\n")
+        to_compared(&self.pages, check)
     }
+}
+
+fn to_compared(pages: &[String], check: &Check) -> String {
+    let Some(ids) = &check.layout.ids else { return pages.join("\n") };
+    let records = pages.iter().flat_map(|page| ids.select_records(page));
+    Vec::from_iter(records.map(|record| to_text(&record))).join("\n")
 }
 
 impl Listing {
@@ -99,7 +111,13 @@ impl Listing {
         Listing {
             name: node
                 .map_or("the check's output".to_owned(), |node| format!("the check's output on {node}")),
-            parts: vec![Part { pages: vec![output], key: None, read: None, defect: None }],
+            parts: vec![Part {
+                pages: vec![output],
+                earlier_pages: Vec::new(),
+                key: None,
+                read: None,
+                defect: None,
+            }],
             node,
             server: None,
             may_repeat_parts: false,
@@ -168,6 +186,72 @@ impl Listing {
             text: format!("the response to {} {words}", self.name),
             advice: advice.to_owned(),
             outlook: Outlook::Final,
+        })
+    }
+
+    /// Describes the first page that a JSONPath of the check cannot read to its end.
+    pub(super) fn describe_unreadable_page(&self, check: &Check) -> Option<Objection> {
+        let selector =
+            check.layout.ids.iter().chain(&check.layout.next).find(|selector| selector.is_json())?;
+        Some(Objection::Unclear {
+            text: format!("`{selector}` cannot read {}", self.find_json_error(&|_| true)?),
+            advice: "correct that output, or select with regex:PATTERN".to_owned(),
+            outlook: Outlook::Final,
+        })
+    }
+
+    /// Describes the first response that is broken JSON. Without `ids`, its records cannot be told apart.
+    pub(super) fn describe_broken_json(&self, check: &Check, outlook: Outlook) -> Option<Objection> {
+        if check.layout.ids.is_some() || check.request().is_none() {
+            return None;
+        }
+        Some(Objection::Unclear {
+            text: format!("it cannot read {}", self.find_json_error(&is_meant_as_json)?),
+            advice: "correct that response, or select the ids with ids = 'regex:PATTERN'".to_owned(),
+            outlook,
+        })
+    }
+
+    /// Names the first of the chosen pages that is no JSON, with the error of the parser and its start.
+    fn find_json_error(&self, is_chosen: &dyn Fn(&str) -> bool) -> Option<String> {
+        for part in &self.parts {
+            for (number, page) in (1..).zip(&part.pages) {
+                if is_chosen(page)
+                    && let Some(error) = find_json_error(page)
+                {
+                    let place = if number > 1 { format!("page {number} of ") } else { String::new() };
+                    let quote = shorten(&to_quote(page));
+                    return Some(format!("{place}{}, which is not JSON ({error}): {quote}", self.name));
+                }
+            }
+        }
+        None
+    }
+
+    /// Objects if two readings in a row differ in what the check looks at. One of them may then have missed a
+    /// record that has changed its page, or have seen it twice.
+    pub(super) fn describe_change(&self, check: &Check, history: &[Entry<Body, Body>]) -> Option<Objection> {
+        let has_changed = |part: &Part| {
+            if check.equal && to_compared(&part.earlier_pages, check) != part.to_compared(check) {
+                return true;
+            }
+            let writes = list_writes(history, check.of(), &|_| true);
+            let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
+            let count = |pages: &[String]| {
+                finder.count_listed(
+                    &Vec::from_iter(pages.iter().map(String::as_str)),
+                    check.layout.ids.as_ref(),
+                )
+            };
+            check.demand.is_about_writes() && count(&part.earlier_pages) != count(&part.pages)
+        };
+        if !self.parts.iter().filter(|part| !part.earlier_pages.is_empty()).any(has_changed) {
+            return None;
+        }
+        Some(Objection::Unclear {
+            text: format!("{} changed while its pages were read", self.name),
+            advice: String::new(),
+            outlook: Outlook::Open,
         })
     }
 

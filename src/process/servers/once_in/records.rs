@@ -162,8 +162,10 @@ impl<'a> IdFinder<'a> {
 
 /// Parses one JSON value, or several objects in a row, as `jq` prints them.
 pub(super) fn parse_json(output: &str) -> Option<Vec<Json>> {
-    let documents: Vec<Json> =
-        serde_json::Deserializer::from_str(output).into_iter().collect::<Result<_, _>>().ok()?;
+    let documents: Vec<Json> = serde_json::Deserializer::from_str(output.trim_start_matches('\u{feff}'))
+        .into_iter()
+        .collect::<Result<_, _>>()
+        .ok()?;
     (documents.len() == 1 || documents.iter().all(|json| matches!(json, Json::Object(_))))
         .then_some(documents)
 }

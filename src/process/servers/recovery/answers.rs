@@ -130,7 +130,7 @@ fn describe_failure(entry: &Entry<Body, Body>) -> String {
             match error.text.as_bytes() {
                 [] => format!("got error {}", error.code.number()),
                 _ if HttpError::of(&entry.request.text, error).is_some() => {
-                    format!("got {}", shorten_line(to_one_line(&error.text).as_bytes()))
+                    format!("got {}", shorten_line(to_one_line(error.words()).as_bytes()))
                 }
                 text => format!("got error {} ({})", error.code.number(), shorten_line(text)),
             }

@@ -20,6 +20,8 @@ pub(crate) struct Timeline {
     pub(crate) requests_wait_until: Time,
     /// The time until which a final request is repeated.
     pub(crate) repeats_until: Time,
+    /// The time at which a client has last asked for a further page of a listing.
+    pub(crate) latest_page_at: Time,
 }
 
 impl Timeline {
@@ -33,6 +35,7 @@ impl Timeline {
             recovered_at: Time::ZERO,
             requests_wait_until: Time::ZERO,
             repeats_until: Time::ZERO,
+            latest_page_at: Time::ZERO,
         }
     }
 

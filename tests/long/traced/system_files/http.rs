@@ -198,7 +198,7 @@ fn a_final_write_may_be_stored_twice_but_must_be_stored() {
 fn a_load_that_is_refused_is_no_pass_and_its_response_is_quoted_as_text() {
     for rest in ["']", &format!("']\n{ONCE}"), &format!("', 'GET /']\n{ONCE}")] {
         let Some(output) = test(&format!("send = ['POST /404 $ID{rest}")) else { return };
-        assert_says(&output, 2, &["HTTP 404 Said: <b>\u{fffd}[2Jso it"]);
+        assert_says(&output, 2, &["HTTP 404 Said: <b>␛[2Jso it"]);
     }
     let Some(workspace) = service("send = ['GET /']") else { return };
     replace_in_file(&workspace, "http = 80", "http = 81");

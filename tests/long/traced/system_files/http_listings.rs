@@ -7,11 +7,11 @@ use super::assert_says;
 use super::http_flows::{notes, test};
 
 /// Returns a service that gets 12 notes, and has a check with these keys in line 11.
-fn with_check(keys: &str) -> Option<Workspace> {
+pub(super) fn with_check(keys: &str) -> Option<Workspace> {
     notes(&format!("rate = 6\nsend = ['POST /notes {{\"title\": \"$ID\"}}']\n[checks]\nit = {{ {keys} }}"))
 }
 
-fn replace_in_file(workspace: &Workspace, old: &str, new: &str) {
+pub(super) fn replace_in_file(workspace: &Workspace, old: &str, new: &str) {
     workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace(old, new));
 }
 
