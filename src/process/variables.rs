@@ -93,12 +93,11 @@ impl ChosenVariables {
             variables.extend(padded_folders(to_shown));
         }
         variables.extend(own.iter().map(to_owned));
-        if self.has_shell {
-            // A shell keeps any value that names its working folder.
-            let folder =
-                own.iter().find(|(name, _)| *name == "PWD").map(|(_, folder)| OsString::from(folder));
-            let folder = folder.or_else(|| Some(std::env::current_dir().ok()?.into()));
-            variables.extend(folder.map(|folder| ("PWD".into(), with_slashes(folder, 256))));
+        // A shell keeps any value that names its working folder. The fixed path needs no slashes, with which
+        // `cd ..` would stay in place in dash.
+        if self.has_shell && own.iter().all(|(name, _)| *name != "PWD") {
+            let folder = std::env::current_dir().ok();
+            variables.extend(folder.map(|folder| ("PWD".into(), with_slashes(folder.into(), 256))));
         }
         variables.extend(self.assigned.iter().map(|(name, value)| (name.into(), value.into())));
         variables

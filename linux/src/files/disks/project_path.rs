@@ -1,9 +1,9 @@
 //! The path at which programs see their working directory.
-//! It is the same wherever the project lies, so its length and depth change no run.
+//! It is the same wherever the repository lies, so the length and depth of that place change no run.
 //!
-//! The folders on that path stand for the real ones above the working directory. So `..` works also for
-//! programs that resolve it as text, and a search upwards finds what it would find natively. This module only
-//! converts paths; the real ones stay valid.
+//! Folders below the top of the repository keep their names, by which a workspace lists its members. The
+//! others stand for the real ones, so `..` works also for programs that resolve it as text, and a search
+//! upwards finds what it would find natively. This module only converts paths; the real ones stay valid.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,11 @@ use std::path::{Path, PathBuf};
 /// are unusual. The path lies outside the disk, so a relative path that is computed from it climbs to the
 /// root.
 const NAMES: [&str; 8] = ["_project", "_1", "_2", "_3", "_4", "_5", "_6", "simroot"];
+
+/// The entries that mark the top of a repository, in the order in which they are looked for. A copy without
+/// version control, as in a container image, still has the files at the top of its workspace.
+const TOP_MARKERS: [&str; 8] =
+    [".git", ".hg", ".jj", "go.work", "Cargo.lock", "pnpm-lock.yaml", "yarn.lock", "package-lock.json"];
 
 /// The working directory of a node's programs.
 #[derive(Clone, Debug)]
@@ -29,8 +34,10 @@ pub(super) fn find_distance(name: &OsStr) -> Option<usize> {
 
 impl ProjectPath {
     pub(super) fn new(real: &Path) -> ProjectPath {
-        let mut folders = real.ancestors().take(NAMES.len());
-        let top = folders.position(|folder| folder.parent().is_some() && folder.join(".git").exists());
+        let top = TOP_MARKERS.iter().find_map(|marker| {
+            let mut folders = real.ancestors().take(NAMES.len());
+            folders.position(|folder| folder.parent().is_some() && folder.join(marker).exists())
+        });
         ProjectPath { real: real.to_owned(), top: top.unwrap_or(0) }
     }
 
@@ -50,15 +57,14 @@ impl ProjectPath {
         self.real.ancestors().nth(distance).unwrap_or(Path::new("/"))
     }
 
-    /// Returns the fixed form of a path of the machine, or `None` if it lies outside the project.
+    /// Returns the fixed form of a path of the machine, or `None` if it lies outside the repository.
     pub(super) fn to_fixed(&self, path: &Path) -> Option<PathBuf> {
         if !self.is_fixed() {
             return None;
         }
-        let (distance, rest) = (0..=self.top)
-            .find_map(|distance| Some((distance, path.strip_prefix(self.real_ancestor(distance)).ok()?)))?;
+        let rest = path.strip_prefix(self.real_ancestor(self.top)).ok()?;
         let mut fixed = PathBuf::from("/");
-        fixed.extend(NAMES[distance..].iter().rev());
+        fixed.extend(NAMES[self.top..].iter().rev());
         fixed.extend(rest);
         Some(fixed)
     }

@@ -19,13 +19,32 @@ fn a_run_is_the_same_in_folders_of_any_length_and_depth() {
     let Some(workspace) = system(NOSY) else { return };
     workspace.write("look", LOOK);
     workspace.write("tool", "#!/bin/sh\necho $0");
-    let digests = ["a/b", "a-much-longer-name/of/a/deeper/project"].map(|folder| {
+    let digests = ["a/project", "a-much-longer-name/of/a/deeper/project"].map(|folder| {
         let output = workspace.shell(&format!(
             "chmod +x look tool; mkdir -p {folder}/bin {folder}/../.git; cp tool {folder}/bin
              cp look rumormill.toml {folder}; cd {folder}; PATH=$PWD/bin:$PATH $RUMORMILL test --verbose --log-stderr"
         ));
         assert_says(&output, 0, &[]);
         assert_eq!(output.stderr, "");
+        output.digest().to_owned()
+    });
+    assert_eq!(digests[0], digests[1]);
+}
+
+#[test]
+fn a_member_of_a_workspace_keeps_its_name_wherever_the_workspace_lies() {
+    let check = "checks.member = 'set -ex; test ../../crates/api -ef .; test $(cd ../../link; pwd -P) = $PWD; \
+                 test ${PWD#/simroot/*/_2/} = crates/api'";
+    let Some(workspace) = system(&format!("roles.db = {{ run = 'sleep 1000', ready = 'true' }}\n{check}"))
+    else {
+        return;
+    };
+    let digests = [("a", ".git"), ("somewhere/else", "go.work")].map(|(top, marker)| {
+        let output = workspace.shell(&format!(
+            "mkdir -p {top}/crates/api; touch {top}/{marker}; ln -s crates/api {top}/link
+             cp rumormill.toml {top}/crates/api; cd {top}/crates/api; $RUMORMILL test --verbose"
+        ));
+        assert_says(&output, 0, &[]);
         output.digest().to_owned()
     });
     assert_eq!(digests[0], digests[1]);
