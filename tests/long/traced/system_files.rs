@@ -80,6 +80,8 @@ fn the_first_system_passes_until_its_sync_is_removed_and_its_failure_needs_no_op
     assert_says(&run(&workspace, "new --system"), 74, &["rumormill.toml: this file exists already"]);
     std::fs::remove_file(workspace.path("rumormill.toml")).unwrap();
     assert_says(&run(&workspace, "new --system"), 0, &["Next steps"]);
+    let file = workspace.read("rumormill.toml");
+    assert!(!file.contains("\nsettle") && !file.contains("\npatience"), "these keys shorten our waits");
     assert_eq!(workspace.read("rumormill.schema.json"), run(&workspace, "check --system-schema").stdout);
     assert_says(
         &run(&workspace, "test --time-limit 1"),
