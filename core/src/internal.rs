@@ -52,6 +52,7 @@ pub use crate::run::summary::programs::{
 pub use crate::run::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
 };
+pub use crate::run::summary::{find_unmasked, mask_summary};
 pub use crate::run::summary::{list_nodes_without_clients, summarize_excusing};
 pub use crate::run::supervision::report::{StuckHandler, report_stuck_handlers_with, write_without_lock};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};

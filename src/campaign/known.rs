@@ -4,7 +4,7 @@
 //! run are sorted in the same way, so it also finds what the known failure has hidden.
 
 use rumormill_core::internal::{
-    FaultCoverage, ProblemKind, WarningKind, add_warnings, fault_coverage, synopsis,
+    FaultCoverage, ProblemKind, WarningKind, add_warnings, fault_coverage, find_unmasked, synopsis,
 };
 
 use super::findings::save::with_identity;
@@ -98,7 +98,15 @@ impl Sorter {
         let first_of_kind = summary.problems.iter().find(|other| other.kind == problem.kind);
         let problem = if synopsis(summary).has_steps { first_of_kind.unwrap_or(problem) } else { problem };
         let entries = file.known.iter().enumerate();
-        entries.filter(|(_, entry)| entries::is_described(file, entry, summary, problem)).collect()
+        // An entry may have the real text, or the stars of the report from which it was copied.
+        let forms = [Some((summary, problem)), find_unmasked(summary, problem)];
+        let is_described = |entry| {
+            forms
+                .iter()
+                .flatten()
+                .any(|(summary, problem)| entries::is_described(file, entry, summary, problem))
+        };
+        entries.filter(|(_, entry)| is_described(entry)).collect()
     }
 
     /// Returns whether an entry may accept the first problem of a run. This takes no further run.

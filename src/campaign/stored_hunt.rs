@@ -8,7 +8,6 @@ use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::failure::Failure;
-use crate::report::commands::without_secrets;
 use crate::results::hunt_result::{Finding, HuntResult};
 
 /// The file of the result in a folder.
@@ -82,7 +81,7 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
         point_to(finding, copy.clone());
         copies.push(copy);
     }
-    write(&folder.join(RESULT), without_secrets(&result.to_json()).as_bytes())?;
+    write(&folder.join(RESULT), result.to_json().as_bytes())?;
     Ok(result)
 }
 

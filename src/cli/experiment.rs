@@ -9,6 +9,7 @@ use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
+use crate::report::commands::to_public_option;
 use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
 
@@ -126,7 +127,7 @@ fn find_dashes(words: &[String]) -> usize {
 /// test.
 pub(super) fn command_without(options: &[&str]) -> Vec<String> {
     let options = [options, &["--junit"]].concat();
-    let mut args = std::env::args_os().map(|word| from_os(&word));
+    let mut args = std::env::args_os().map(|word| to_public_word(&from_os(&word)));
     let mut words = Vec::new();
     while let Some(word) = args.next() {
         if options.contains(&word.as_str()) {
@@ -142,6 +143,14 @@ pub(super) fn command_without(options: &[&str]) -> Vec<String> {
         }
     }
     words
+}
+
+/// Returns a word of the command line without the secret that it sets, if any.
+fn to_public_word(word: &str) -> String {
+    match word.strip_prefix("--env=") {
+        Some(option) => format!("--env={}", to_public_option(option)),
+        None => to_public_option(word).to_owned(),
+    }
 }
 
 /// Returns this process's command line for a single seed.

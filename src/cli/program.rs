@@ -16,6 +16,7 @@ use crate::base::text::file_names::from_os;
 use crate::cancellation::{self, Shortage};
 use crate::deployment::Deployment;
 use crate::registry::Protocols;
+use crate::report::commands::to_public_option;
 use crate::scenario::Date;
 
 mod disk;
@@ -207,7 +208,7 @@ pub(super) fn to_words(program: &SavedProgram) -> Vec<String> {
     let is_implied = |word: &String| program.client.is_some() && word == "--disk";
     words.extend(program.disk.iter().flat_map(SavedDisk::to_words).filter(|word| !is_implied(word)));
     words.extend(program.clean_env.then(|| "--clean-env".to_owned()));
-    words.extend(program.env.iter().flat_map(|variable| with_value(("--env", variable))));
+    words.extend(program.env.iter().flat_map(|variable| with_value(("--env", to_public_option(variable)))));
     if !program.arguments.is_empty() {
         words.push("--".to_owned());
         words.extend_from_slice(&program.arguments);

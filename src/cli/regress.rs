@@ -34,7 +34,6 @@ use crate::campaign::runner::{Batch, BatchEnd};
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
-use crate::report::commands::without_secrets;
 use crate::report::node_logs::{LogSettings, LoggedRuns};
 use crate::report::short::{Findings, describe_warning};
 use crate::report::terminal::{Row, Terminal};
@@ -449,7 +448,7 @@ impl Regression<'_> {
         let identify = |program: &SavedProgram| {
             let mut program = program.clone();
             program.system = program.system.map(|_| HERE.to_owned());
-            let options = without_secrets(&format_options(&program));
+            let options = format_options(&program);
             let words = options.split(' ').map(|word| word.rsplit('/').next().unwrap_or(word));
             words.map(|word| word.replace('\'', "")).collect::<Vec<_>>()
         };

@@ -23,7 +23,6 @@ use crate::base::text::{format_count, format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::picture::svg::{Anchor, Drawing, escaped};
-use crate::report::commands::without_secrets;
 use crate::report::{ReportSummary, ReportedFigure, ReportedProblem};
 use crate::watch::recording::spread::{Spread, ValueSpread};
 use crate::watch::recording::{Lifecycle, Recording, label};
@@ -342,7 +341,7 @@ fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
     match report {
         None => body.push_str(". The trace ends before the run was judged."),
         Some(report) if !report.replay.is_empty() => {
-            let replay = escaped(&without_secrets(&report.replay)).to_string();
+            let replay = escaped(&report.replay).to_string();
             _ = write!(
                 body,
                 " · <code id=\"replay\">{replay}</code> <button type=\"button\" class=\"link live\" data-copy=\"{replay}\">copy</button>"

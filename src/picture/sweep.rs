@@ -13,7 +13,6 @@ use crate::base::sort::ColdSort as _;
 use crate::base::text::{capitalized, format_count};
 use crate::base::time::Span;
 use crate::picture::svg::{Anchor, Drawing, escaped};
-use crate::report::commands::without_secrets;
 use crate::scenario::document::Raw;
 use crate::scenario::expect::valid_bounds;
 use crate::sweep::columns::Column;
@@ -114,7 +113,7 @@ pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], c
         stack.add_space(16);
     }
     if !command.is_empty() {
-        stack.paragraph("quiet", &format!("Repeat: {}", without_secrets(command)), 140);
+        stack.paragraph("quiet", &format!("Repeat: {command}"), 140);
     }
     stack
 }
@@ -128,11 +127,7 @@ pub(super) fn header_html(badge: &str, answer: &str, conditions: &str, command: 
         "<header>\n<h1>{badge}{heading}</h1>\n<p>{details}</p>\n<p class=\"quiet\">{conditions}</p>\n"
     );
     if !command.is_empty() {
-        _ = writeln!(
-            html,
-            "<p class=\"quiet\">Repeat: <code id=\"repeat\">{}</code></p>",
-            escaped(&without_secrets(command))
-        );
+        _ = writeln!(html, "<p class=\"quiet\">Repeat: <code id=\"repeat\">{}</code></p>", escaped(command));
     }
     html + "</header>\n"
 }
@@ -331,7 +326,6 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
             let settings = findings.points[kind.point].short_label();
             if settings.is_empty() { seed } else { format!("{seed}, {settings}") }
         });
-        let replay = without_secrets(&replay);
         let (count, fingerprint, replay) = (kind.count, escaped(fingerprint), escaped(&replay));
         _ = writeln!(
             body,

@@ -26,6 +26,8 @@ pub(crate) struct System {
     /// `None` unless the nodes have simulated disks.
     pub(crate) disk: Option<DiskOptions>,
     pub(crate) variables: Arc<ChosenVariables>,
+    /// The values that are masked in all that a run shows. The built-in client may add others.
+    pub(crate) secrets: Vec<String>,
     /// The date that probes see. They start before a scenario is known.
     pub(crate) probe_date: Date,
 }
@@ -88,6 +90,7 @@ impl System {
     /// Returns the system in which every node runs `program`, without simulated sockets and disks.
     pub(super) fn of_program(program: Program) -> System {
         System {
+            secrets: Vec::new(),
             software: Software::Program(program),
             has_sockets: false,
             disk: None,

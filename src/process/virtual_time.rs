@@ -45,6 +45,7 @@ mod inspected_run;
 mod late_reads;
 pub(super) mod listed_writes;
 mod lockstep;
+mod masking;
 mod message_nodes;
 pub(super) mod node_clock;
 pub(super) mod nodes;

@@ -7,7 +7,10 @@ use crate::base::text::shell_word;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
-/// The values of `--env` that set a secret of the built-in HTTP client, such as "PASSWORD=x".
+/// Minimum length of a value that is masked, in bytes. A shorter one is a part of too many other words.
+pub(crate) const MIN_SECRET_BYTES: usize = 4;
+
+/// The values of `--env` that set a secret, such as "PASSWORD=x".
 /// Like the path of the program, they belong to the command line of this process.
 static SECRET_OPTIONS: OnceLock<Vec<String>> = OnceLock::new();
 
@@ -15,24 +18,11 @@ pub(crate) fn set_secret_options(options: Vec<String>) {
     _ = SECRET_OPTIONS.set(options);
 }
 
-/// Returns a value of `--env` as files have it. One that sets a secret only passes its variable on.
+/// Returns a value of `--env` as commands and files show it.
+/// One that sets a secret only passes its variable on.
 pub(crate) fn to_public_option(option: &str) -> &str {
     let is_secret = SECRET_OPTIONS.get().is_some_and(|secrets| secrets.iter().any(|secret| secret == option));
     option.split_once('=').map_or(option, |(name, _)| if is_secret { name } else { option })
-}
-
-/// Returns a text or JSON with shell commands as files have it.
-/// Only the terminal shows the secrets that the user has typed.
-pub(crate) fn without_secrets(text: &str) -> String {
-    let mut text = text.to_owned();
-    for option in SECRET_OPTIONS.get().into_iter().flatten() {
-        let public = format!("--env {}", to_public_option(option));
-        for words in [format!("--env {}", shell_word(option)), shell_word(&format!("--env={option}"))] {
-            let in_json = serde_json::Value::from(words.as_str()).to_string();
-            text = text.replace(&words, &public).replace(&in_json[1..in_json.len() - 1], &public);
-        }
-    }
-    text
 }
 
 /// Returns the path under which this program was started, quoted for a shell.

@@ -30,12 +30,14 @@ use crate::workload::{
 mod evidence;
 mod final_answers;
 pub(crate) mod hang;
+mod masking;
 pub(crate) mod programs;
 
 pub use evidence::resolve_citation;
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
 pub(super) use final_answers::FinalAnswers;
 pub use final_answers::{describes_state, excuse_refusals, require_final_answers};
+pub use masking::{find_unmasked, mask_summary};
 
 /// The judged result of a run.
 #[derive(Clone, Debug)]

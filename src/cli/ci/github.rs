@@ -7,7 +7,6 @@ use super::Suite;
 use crate::base::hash::IndexSet;
 use crate::base::text::{printable, truncate_chars};
 use crate::report::ci_log::is_running_actions;
-use crate::report::commands::without_secrets;
 use crate::report::terminal::join_facts;
 
 /// Maximum number of annotations. GitHub shows no more for one step.
@@ -47,7 +46,7 @@ pub(super) fn annotate(suite: &Suite, level: Level) {
 }
 
 fn escape_line(text: &str) -> String {
-    printable(&without_secrets(text)).replace('%', "%25")
+    printable(text).replace('%', "%25")
 }
 
 fn escape_property(text: &str) -> String {

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use super::{Case, Outcome, Suite};
 use crate::base::text::printable;
-use crate::report::commands::without_secrets;
 
 pub(super) fn format_suite(suite: &Suite, elapsed: Duration) -> String {
     let count = |element| suite.cases.iter().filter(|case| element_of(case.outcome) == Some(element)).count();
@@ -57,7 +56,7 @@ fn write_case(xml: &mut String, class_name: &str, case: &Case) {
 /// XML 1.0 has no way to write control characters, U+FFFE and U+FFFF, so they are spelt out as in a report.
 fn escape(text: &str) -> String {
     let mut escaped = String::new();
-    for c in printable(&without_secrets(text)).chars() {
+    for c in printable(text).chars() {
         match c {
             '&' => escaped += "&amp;",
             '<' => escaped += "&lt;",

@@ -64,7 +64,9 @@ impl ExternalProgramArgs {
         };
         let (disk, variables) =
             (self.to_disk_options(deployment)?, choose_variables(options, deployment)?.into());
-        Ok(System { software, has_sockets: self.has_sockets(), disk, variables, probe_date })
+        let secrets = deployment.map(|deployment| system_file::list_secrets(deployment, &options.env));
+        let secrets = secrets.unwrap_or_default();
+        Ok(System { software, has_sockets: self.has_sockets(), disk, variables, secrets, probe_date })
     }
 
     fn has_sockets(&self) -> bool {

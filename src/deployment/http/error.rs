@@ -103,21 +103,6 @@ impl HttpError {
     pub(crate) fn is_refusal(&self) -> bool {
         self.cause.is_refusal()
     }
-
-    /// Returns the error with other words in place of those that the server has chosen.
-    pub(crate) fn map_words(self, map: impl Fn(&str) -> String) -> HttpError {
-        let cause = match self.cause {
-            Cause::Response { objection, status, reason, location, body } => Cause::Response {
-                objection,
-                status,
-                reason: map(&reason),
-                location: location.as_deref().map(&map),
-                body: map(&body),
-            },
-            Cause::NoResponse(silence) => Cause::NoResponse(silence),
-        };
-        HttpError { cause, ..self }
-    }
 }
 
 impl Cause {

@@ -50,6 +50,8 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
             && let Some(state) = servers.readiness.describe_boot(&servers.site)
         {
             next_note = 2 * elapsed;
+            // This note cannot wait for the end of the run, where all else is masked.
+            let state = servers.site.run.secrets.mask(&state);
             // A failed write to stderr cannot be reported anywhere.
             _ = writeln!(
                 io::stderr(),

@@ -261,20 +261,19 @@ fn to_failure(
     objection: Objection,
     nodes: Vec<NodeId>,
 ) -> Box<CheckFailure> {
-    let to_sentence = |text: &str| printable(&site.run.secrets.mask(text));
     match objection {
         Objection::Mismatch(Mismatch { mut text, identity, cited, outlook }) => {
             if let Some(command) = check.command() {
                 text += &format!(". The check runs `{}`", shorten(&to_one_line(command)));
             }
-            let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), to_sentence(&text));
+            let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), printable(&text));
             Box::new(CheckFailure { problem, identity: identity.to_owned(), cited, nodes, outlook })
         }
         Objection::Unclear { mut text, advice, outlook } => {
             if !advice.is_empty() {
                 text += &format!(". {}", site.deployment.advise(&format!("checks.{name}"), &advice));
             }
-            let text = to_sentence(&format!("the check {name} has not passed: {text}"));
+            let text = printable(&format!("the check {name} has not passed: {text}"));
             let problem = Problem::new(ViolationKind::UndecidedCheck, text);
             Box::new(CheckFailure {
                 problem,

@@ -93,7 +93,6 @@ impl Clients {
         };
         let parsed = match client.request.as_ref().filter(|request| request.is_written) {
             Some(request) => parse_client_line(judge, &request.body, line)
-                .map(|result| result.map_err(|error| site.run.secrets.mask_error(&request.body, error)))
                 .map(|result| match result {
                     Err(error) if request.is_final => {
                         accept_unknown_key(site.deployment, &request.body, error)

@@ -290,7 +290,7 @@ impl EndedRun<'_> {
 
     fn to_problem(&self, timed: TimedFailure, cluster: &Cluster<'_>) -> (Problem, Evidence) {
         let CheckFailure { problem, identity, cited, nodes, .. } = timed.failure;
-        let history = self.state.lock().run().secrets.mask_responses(&cluster.history());
+        let history = cluster.history();
         let known_count = history.partition_point(|entry| entry.invoked.at <= timed.at);
         let mut evidence = self.judge.cite(&history[..known_count], &cited, nodes, timed.at);
         // Unless a final request shows the problem, anything that has happened before the check may have

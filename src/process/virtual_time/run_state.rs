@@ -125,7 +125,7 @@ impl RunState {
             incidents: ProgramIncidents::default(),
             check_warnings: Warnings::new(),
             baseline: Baseline::default(),
-            secrets: Secrets::new(system.file()),
+            secrets: Secrets::new(&system.secrets),
             command_peers: IndexMap::default(),
             reached: Vec::new(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),

@@ -1,220 +1,221 @@
-//! Masks the passwords and tokens of the built-in HTTP client in all that a run shows: its events, its
-//! evidence and its quotes.
+//! Finds passwords and tokens in a text, and replaces them with stars. [`masking`](super::masking) knows
+//! which texts leave a run.
 //!
-//! Checks read the real responses.
-//! A mask is as long as its secret, so lengths and sequence numbers of packets stay right.
+//! A mask is as long as its secret, so lengths and sequence numbers of packets stay right. The cost is linear
+//! in the text, whatever the number of secrets, because each position is looked up in one set of pieces.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use memchr::memmem;
-use rumormill_core::internal::ProgramIncidents;
+use std::collections::BTreeSet;
+
+use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
-use crate::base::hash::IndexSet;
-use crate::deployment::Deployment;
-use crate::deployment::http::HttpError;
+use crate::base::hash::{IndexSet, hash_of};
+use crate::base::text::printable;
 use crate::deployment::templates::Syntax;
-use crate::node::Rejection;
-use crate::process::Body;
-use crate::scenario::Scenario;
-use crate::sim::Observer;
-use crate::watch::trace::{FORMAT, Header, Tracer};
-use crate::watch::trace_reader::replay_trace;
-use crate::workload::{Entry, Outcome};
+use crate::report::commands::MIN_SECRET_BYTES;
 
-/// Minimum length of a value that is masked, in bytes. A shorter one is a part of too many other words.
-const MIN_BYTES: usize = 4;
+/// Length from which any piece of a secret is masked, in bytes. Programs and quotes cut long texts.
+const PIECE_BYTES: usize = 12;
 
-/// Minimum length of the beginning or the end of a secret that is masked at the edge of a packet, in bytes.
-const MIN_PART_BYTES: usize = 6;
+/// The words that follow a number if it is a time.
+const TIME_UNITS: [&str; 5] = ["s", "ms", "µs", "us", "ns"];
 
-/// Minimum length of the beginning or the end of a secret that is masked anywhere, in bytes.
-/// A quote may have been cut.
-const MIN_CUT_BYTES: usize = 12;
-
-/// The keys whose values are the data of a packet.
-const PACKET_KEYS: [&str; 2] = ["text", "base64"];
-
-/// The keys whose values are words of rumormill, in a line of a trace or in a body.
-const STRUCTURAL_KEYS: [&str; 9] =
-    ["kind", "type", "src", "dst", "node", "why", "call", "method", "packet_header"];
-
-/// The secrets of a run, in each form in which they are sent.
+/// The secrets of a run, in each form in which they may be written. The sets have hashes of bytes.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Secrets(IndexSet<String>);
+pub(crate) struct Secrets {
+    /// Each short secret, and each piece of the long ones.
+    pieces: IndexSet<u64>,
+    /// The lengths of `pieces`, in bytes.
+    lengths: BTreeSet<usize>,
+    /// The beginnings that are shorter than a piece. They count only before a cut.
+    heads: IndexSet<u64>,
+    /// The ends that are shorter than a piece. They count only after a cut.
+    tails: IndexSet<u64>,
+}
 
 impl Secrets {
-    /// Returns the secrets that are known before a run.
-    pub(super) fn new(deployment: Option<&Deployment>) -> Secrets {
+    pub(super) fn new(values: &[String]) -> Secrets {
         let mut secrets = Secrets::default();
-        for value in deployment.iter().flat_map(|deployment| deployment.clients.secrets.values()) {
-            secrets.add(value);
-        }
+        values.iter().for_each(|value| secrets.add(value));
         secrets
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.pieces.is_empty()
     }
 
     pub(crate) fn add(&mut self, secret: &str) {
-        if secret.len() < MIN_BYTES {
-            return;
+        for form in list_forms(secret).iter().map(String::as_bytes) {
+            if form.len() < MIN_SECRET_BYTES || secret.len() < MIN_SECRET_BYTES {
+                continue;
+            }
+            let piece_length = form.len().min(PIECE_BYTES);
+            self.lengths.insert(piece_length);
+            self.pieces.extend(form.windows(piece_length).map(hash_of));
+            for length in MIN_SECRET_BYTES..piece_length {
+                self.heads.insert(hash_of(&form[..length]));
+                self.tails.insert(hash_of(&form[form.len() - length..]));
+            }
         }
-        let value = Value::from(secret);
-        let syntaxes = [Syntax::Plain, Syntax::Url, Syntax::Json, Syntax::Xml];
-        self.0.extend(syntaxes.map(|syntax| syntax.escape(&value, "\"")));
-        // PHP escapes slashes in JSON.
-        self.0.insert(Syntax::Json.escape(&value, "\"").replace('/', "\\/"));
+    }
+
+    pub(super) fn merge(&mut self, other: &Secrets) {
+        self.pieces.extend(&other.pieces);
+        self.lengths.extend(&other.lengths);
+        self.heads.extend(&other.heads);
+        self.tails.extend(&other.tails);
     }
 
     pub(crate) fn mask(&self, text: &str) -> String {
-        String::from_utf8_lossy(&self.mask_bytes(text.as_bytes())).into_owned()
+        to_text(text, &self.mask_bytes(text.as_bytes()))
     }
 
-    /// Masks what a server has said in an error, before any report quotes it.
-    pub(crate) fn mask_error(&self, request: &Body, rejection: Rejection) -> Rejection {
-        match HttpError::of(&request.text, &rejection) {
-            Some(error) if !self.0.is_empty() => {
-                error.map_words(|words| self.mask(words)).to_rejection(rejection.code)
-            }
-            Some(_) | None => rejection,
-        }
+    /// Masks a part of a stream, such as a packet. A secret may begin in one part and end in the next.
+    pub(super) fn mask_part(&self, data: &[u8]) -> Vec<u8> {
+        let mut masked = self.mask_bytes(data);
+        self.mask_cut(data, 0, &mut masked);
+        self.mask_cut(data, data.len(), &mut masked);
+        masked
+    }
+
+    /// Like [`mask_part`](Secrets::mask_part), for a text.
+    pub(super) fn mask_text_part(&self, text: &str) -> String {
+        to_text(text, &self.mask_part(text.as_bytes()))
     }
 
     fn mask_bytes(&self, data: &[u8]) -> Vec<u8> {
         let mut masked = data.to_vec();
-        for secret in self.0.iter().map(String::as_bytes) {
-            let least = secret.len().min(MIN_CUT_BYTES);
-            for start in memmem::find_iter(data, &secret[..least]) {
-                let length = data[start..].iter().zip(secret).take_while(|(a, b)| a == b).count();
-                masked[start..start + length].fill(b'*');
+        for &length in &self.lengths {
+            for (start, piece) in data.windows(length).enumerate() {
+                if self.pieces.contains(&hash_of(piece)) {
+                    fill_with_stars(data, start, length, &mut masked);
+                }
             }
-            for end in memmem::find_iter(data, &secret[secret.len() - least..]).map(|start| start + least) {
-                let length =
-                    data[..end].iter().rev().zip(secret.iter().rev()).take_while(|(a, b)| a == b).count();
-                masked[end - length..end].fill(b'*');
-            }
+        }
+
+        // A shortened quote ends or begins with two or three dots, which a space may set off.
+        for dots in memchr::memmem::find_iter(data, b"..") {
+            let after = dots + data[dots..].iter().take(3).take_while(|byte| **byte == b'.').count();
+            self.mask_cut(data, dots - usize::from(data[..dots].ends_with(b" ")), &mut masked);
+            self.mask_cut(data, after + usize::from(data[after..].starts_with(b" ")), &mut masked);
         }
         masked
     }
 
-    /// Also masks the parts of a secret that begins in one packet and ends in the next.
-    fn mask_packet(&self, data: &[u8]) -> Vec<u8> {
-        let mut masked = self.mask_bytes(data);
-        for secret in self.0.iter().map(String::as_bytes) {
-            for length in MIN_PART_BYTES..secret.len() {
-                if data.ends_with(&secret[..length]) {
-                    masked[data.len() - length..].fill(b'*');
-                }
-                if data.starts_with(&secret[secret.len() - length..]) {
-                    masked[..length].fill(b'*');
-                }
+    /// Masks the beginning of a secret before this position, and the end of one after it.
+    fn mask_cut(&self, data: &[u8], cut: usize, masked: &mut [u8]) {
+        for length in MIN_SECRET_BYTES..PIECE_BYTES {
+            if cut >= length && self.heads.contains(&hash_of(&data[cut - length..cut])) {
+                fill_with_stars(data, cut - length, length, masked);
             }
-        }
-        masked
-    }
-
-    /// Masks the texts in JSON, and leaves its keys and their order as they are.
-    fn mask_json(&self, json: &str) -> String {
-        let mut masked = String::new();
-        let mut key = String::new();
-        let mut rest = json;
-        while let Some(start) = rest.find('"') {
-            let mut literals = serde_json::Deserializer::from_str(&rest[start..]).into_iter::<String>();
-            let Some(Ok(text)) = literals.next() else { break };
-            let (through_literal, after) = rest.split_at(start + literals.byte_offset());
-            if after.trim_start().starts_with(':') {
-                masked += through_literal;
-                key = text;
-            } else {
-                masked += &rest[..start];
-                masked += &Value::from(self.mask_value(&key, &text)).to_string();
+            if data.get(cut..cut + length).is_some_and(|tail| self.tails.contains(&hash_of(tail))) {
+                fill_with_stars(data, cut, length, masked);
             }
-            rest = after;
-        }
-        masked + rest
-    }
-
-    fn mask_value(&self, key: &str, text: &str) -> String {
-        if STRUCTURAL_KEYS.contains(&key) {
-            return text.to_owned();
-        }
-        if !PACKET_KEYS.contains(&key) {
-            return self.mask(text);
-        }
-        match STANDARD.decode(text) {
-            Ok(data) if key == "base64" => STANDARD.encode(self.mask_packet(&data)),
-            Ok(_) | Err(_) => String::from_utf8_lossy(&self.mask_packet(text.as_bytes())).into_owned(),
-        }
-    }
-
-    /// Passes the events of a run to an observer.
-    /// They were held until now, because a token is sent before the client keeps it.
-    pub(super) fn replay(&self, events: Tracer<Vec<u8>>, observer: &mut dyn Observer) {
-        let trace = events.finish().unwrap_or_default();
-        let trace = String::from_utf8_lossy(&trace);
-        let (header, lines) = trace.split_once('\n').unwrap_or_default();
-        _ = replay_trace(format!("{header}\n{}", self.mask_json(lines)).as_bytes(), observer);
-    }
-
-    pub(super) fn mask_responses(&self, history: &[Entry<Body, Body>]) -> Vec<Entry<Body, Body>> {
-        let mut history = history.to_vec();
-        for entry in &mut history {
-            if let Outcome::Ok(response) = &mut entry.outcome
-                && !self.0.is_empty()
-            {
-                response.text = self.mask_json(&response.text);
-            }
-        }
-        history
-    }
-
-    pub(super) fn mask_logs(&self, incidents: &mut ProgramIncidents) {
-        let quoted = incidents.quotes.iter_mut().flat_map(|quote| &mut quote.lines);
-        let of_failures = incidents.failures.iter_mut().flat_map(|failure| &mut failure.stderr);
-        let of_errors = incidents.errors.iter_mut().flat_map(|error| &mut error.stderr);
-        for line in quoted.chain(of_failures).chain(of_errors) {
-            *line = self.mask(line);
         }
     }
 }
 
-/// Returns an observer that holds the events of a scenario's run for [`Secrets::replay`].
-pub(super) fn hold_events(scenario: &Scenario) -> Tracer<Vec<u8>> {
-    let header = Header {
-        trace: FORMAT,
-        version: "",
-        scenario: "",
-        seed: scenario.seed,
-        nodes: scenario.nodes,
-        absent: &scenario.absent,
-        topology: scenario.topology,
-        topology_seed: None,
-        value_sizes: None,
-        protocol: "",
-    };
-    Tracer::new(Vec::new(), &header)
+/// Returns a secret as clients, servers and quotes write it.
+fn list_forms(secret: &str) -> BTreeSet<String> {
+    let escape = |syntax: Syntax, text: &str| syntax.escape(&Value::from(text), "\"");
+    let in_url = escape(Syntax::Url, secret);
+    let in_json = escape(Syntax::Json, secret);
+
+    let mut in_ascii_json = String::new();
+    for unit in in_json.encode_utf16() {
+        match u8::try_from(unit) {
+            Ok(byte) if byte.is_ascii() => in_ascii_json.push(byte.into()),
+            Ok(_) | Err(_) => in_ascii_json += &format!("\\u{unit:04x}"),
+        }
+    }
+
+    let mut forms = BTreeSet::from([
+        secret.to_owned(),
+        printable(secret),
+        percent_decode_str(secret).decode_utf8_lossy().into_owned(),
+        escape(Syntax::Xml, secret),
+        in_url.replace("%20", "+"),
+        in_url,
+        // PHP escapes slashes, and Python all that is not ASCII.
+        in_json.replace('/', "\\/"),
+        in_ascii_json,
+        in_json,
+    ]);
+    // A response is quoted as a string within JSON.
+    forms.extend(Vec::from_iter(forms.iter().map(|form| escape(Syntax::Json, form))));
+    forms
+}
+
+/// Masks a match, unless it is a short number that is only a part of another number, or a time.
+fn fill_with_stars(data: &[u8], start: usize, length: usize, masked: &mut [u8]) {
+    let end = start + length;
+    let is_number = data[start..end].iter().all(|byte| byte.is_ascii_digit() || *byte == b'.');
+    if is_number && length < PIECE_BYTES {
+        let before = data[..start].strip_suffix(b".").unwrap_or(&data[..start]);
+        let after = data[end..].strip_prefix(b".").unwrap_or(&data[end..]);
+        let is_part = before.last().into_iter().chain(after.first()).any(u8::is_ascii_digit);
+        if is_part || begins_with_time_unit(&data[end..]) {
+            return;
+        }
+    }
+    masked[start..end].fill(b'*');
+}
+
+fn begins_with_time_unit(data: &[u8]) -> bool {
+    let data = data.strip_prefix(b" ").unwrap_or(data);
+    let mut rests = TIME_UNITS.iter().filter_map(|unit| data.strip_prefix(unit.as_bytes()));
+    rests.any(|rest| !rest.first().is_some_and(u8::is_ascii_alphanumeric))
+}
+
+/// Returns the masked bytes of a text, in which a character is masked either whole or not at all.
+fn to_text(original: &str, masked: &[u8]) -> String {
+    let mut text = String::with_capacity(original.len());
+    for (start, character) in original.char_indices() {
+        let bytes = &masked[start..start + character.len_utf8()];
+        if bytes.contains(&b'*') {
+            text.extend(std::iter::repeat_n('*', bytes.len()));
+        } else {
+            text.push(character);
+        }
+    }
+    text
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn list_secrets() -> Secrets {
+        Secrets::new(&["hunter2", "a \"long\" token/é", "1000", "abc", "äöüäöüäöü"].map(str::to_owned))
+    }
+
     #[test]
-    fn a_secret_is_masked_in_any_form_and_across_packets_but_not_in_keys() {
-        let mut secrets = Secrets::default();
-        secrets.add("password");
-        secrets.add("a \"long\" token");
-        let data = STANDARD.encode(b"\xffa%20%22long%22%20token");
-        let json = format!(
-            r#"{{"password": "my password", "body": ["\"a \\\"long\\\" token"], "text": "\" token, a \"long", "base64": "{data}"}}"#
-        );
-        let stars = STANDARD.encode(b"\xff**********************");
-        let expected = format!(
-            r#"{{"password": "my ********", "body": ["\"****************"], "text": "*******, *******", "base64": "{stars}"}}"#
-        );
-        assert_eq!(secrets.mask_json(&json), expected);
-        assert_eq!(secrets.mask("has `a \"long\" toke ...`"), "has `************* ...`");
+    fn a_secret_is_masked_in_each_form_and_where_a_quote_has_cut_it() {
+        for (text, expected) in [
+            ("xhunter2x abc hunter", "x*******x abc hunter"),
+            ("?t=a+%22long%22+token%2F%C3%A9&", "?t=***************************&"),
+            (r#"["a \"long\" token/\u00e9"]"#, r#"["***********************"]"#),
+            (r#"<a \\\"long\\\" token/é>"#, "<***********************>"),
+            ("<\"long\" token>", "<************>"),
+            ("has hunt.. and hunte ... and ..ter2", "has ****.. and ***** ... and ..****"),
+            ("äöüäöüé", "**************"),
+        ] {
+            assert_eq!(list_secrets().mask(text), expected);
+        }
+        assert_eq!(list_secrets().mask_part(b"ter2 \xff hunt"), b"**** \xff ****");
+    }
+
+    #[test]
+    fn many_secrets_with_the_same_beginning_need_only_one_pass_over_a_text() {
+        let cookies =
+            Vec::from_iter((0..500).map(|number| format!("eyJhbGciOiJIUzI1NiJ9{}", "x".repeat(number % 50))));
+        assert_eq!(Secrets::new(&cookies).lengths.len(), 1);
+    }
+
+    #[test]
+    fn a_number_is_not_masked_in_a_time_or_in_a_longer_number() {
+        let kept = "at 1.1000 s, 1000.5 s, 1000 ms or 1000s, id01000 has 10001";
+        assert_eq!(list_secrets().mask(kept), kept);
+        assert_eq!(list_secrets().mask("pin=1000, 1000 stars, 1000."), "pin=****, **** stars, ****.");
     }
 }

@@ -28,7 +28,7 @@ use super::nodes::{FaultFeed, ProgramDiagnostics, SharedRunState, Warnings};
 use super::patience::Patience;
 use super::run_state::RunState;
 use super::scenarios::{ExternalProtocol, GROWING_WORKLOADS};
-use super::secrets::{Secrets, hold_events};
+use super::secrets::Secrets;
 use super::storm::MessageStormLimit;
 use super::verdict::Findings;
 use crate::base::id::{Members, NodeId};
@@ -91,7 +91,7 @@ pub(super) struct RunResult {
     pub(super) injection_points: Vec<InjectionPoint>,
     /// The system's error if there were too few processes, files or memory.
     pub(super) shortage: Option<io::Error>,
-    secrets: Secrets,
+    pub(super) secrets: Secrets,
 }
 
 /// A run at time 0. Its servers have booted, or have failed to.
@@ -152,21 +152,8 @@ impl Guard {
 }
 
 impl SingleRun<'_> {
-    pub(super) fn run(&self, observer: Option<&mut dyn Observer>) -> RunResult {
-        let has_secrets = self.system().file().is_some_and(|file| file.clients.has_secrets());
-        match observer {
-            // The observer of a search shows nothing.
-            Some(observer) if has_secrets && self.extras.steering.is_none() => {
-                let mut events = hold_events(self.scenario);
-                let result = self.run_steps(Some(&mut events));
-                result.secrets.replay(events, observer);
-                result
-            }
-            observer => self.run_steps(observer),
-        }
-    }
-
-    fn run_steps(&self, mut observer: Option<&mut dyn Observer>) -> RunResult {
+    /// Makes the run, and masks nothing.
+    pub(super) fn run_steps(&self, mut observer: Option<&mut dyn Observer>) -> RunResult {
         let start = self.begin();
         let driver = start.driver.clone();
         let mut held =
@@ -198,7 +185,6 @@ impl SingleRun<'_> {
         let explanations = Explanations { incidents, tolerated_violations, warnings, hang, sends_forever };
         let secrets = run.state.lock().run().secrets.clone();
         let mut summary = self.explain(summary, run, explanations);
-        secrets.mask_logs(&mut summary.programs);
         if let Some(driver) = driver
             && summary.verdict == Verdict::Fail
         {
@@ -237,6 +223,8 @@ impl SingleRun<'_> {
         if let Some(shortage) = run.state.finish().shortage {
             own_state.lock().run().shortage.get_or_insert(shortage);
         }
+        // This run may quote the other.
+        own_state.lock().run().secrets.merge(&run.state.lock().run().secrets);
         result.into_inner()
     }
 

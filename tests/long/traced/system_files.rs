@@ -18,6 +18,7 @@ mod patience;
 mod roles;
 mod saved_failures;
 mod scenarios;
+mod secrets;
 mod small_failures;
 mod starts_and_pauses;
 mod stops;

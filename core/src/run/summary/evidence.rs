@@ -1,10 +1,13 @@
 //! Turns the citations of a judge into evidence, and keeps the evidence of a run's problems.
 
+use std::sync::Arc;
+
 use rumormill_node::internal::RarePathUse;
 
 use serde_json::json;
 
 use super::Summary;
+use super::masking::Unmasked;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::sort::ColdSort as _;
@@ -38,6 +41,8 @@ pub struct EvidenceTable {
     pub(in crate::run) rare_paths: Vec<RarePathUse>,
     /// The members of each role of which a node may need a majority to answer its final request.
     pub(in crate::run) roles_with_quorum: Vec<Vec<NodeId>>,
+    /// The original, if the summary is masked.
+    pub(super) unmasked: Option<Arc<Unmasked>>,
 }
 
 impl Summary {

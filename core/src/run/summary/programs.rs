@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Summary;
 use super::hang::Hang;
+use super::masking::Mask;
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
@@ -197,6 +198,44 @@ impl ProgramIncidents {
             None => !is_check,
         };
         (0..self.quotes.len()).filter(is_about_it).map(|position| &self.quotes[position]).collect()
+    }
+
+    /// Masks all that may quote a program. The pattern names each field, so that a new one is not forgotten.
+    pub(super) fn mask(&mut self, mask: Mask<'_>) {
+        let ProgramIncidents {
+            failures,
+            errors,
+            quotes,
+            hang,
+            identities,
+            has_client_programs: _,
+            passed_checks: _,
+            served_types: _,
+            excused_exits: _,
+            long_stops: _,
+            forwarding: _,
+            served_role: _,
+            inconclusive_kinds: _,
+            anchors: _,
+            quoted_checks: _,
+        } = self;
+
+        let mut texts = Vec::from_iter(identities.values_mut());
+        for failure in failures {
+            texts.extend(failure.stderr.iter_mut().chain(&mut failure.last_input));
+        }
+        for error in errors {
+            texts.extend(&mut error.stderr);
+        }
+        for quote in quotes {
+            texts.extend(quote.lines.iter_mut().chain([&mut quote.heading]));
+        }
+        for wait in hang.iter_mut().flat_map(|hang| &mut hang.waits) {
+            texts.extend([&mut wait.waiter, &mut wait.awaited]);
+        }
+        for text in texts {
+            *text = mask(text);
+        }
     }
 
     fn excerpts(&self) -> impl Iterator<Item = String> {

@@ -4,13 +4,13 @@ use support::{CommandOutput, TRACING, Workspace, skip_without};
 
 use super::{assert_says, read_saved, run};
 
-const PASSWORD: &str = r#"--env 'PASSWORD=open "sesame" & co'"#;
+pub(super) const PASSWORD: &str = r#"--env 'PASSWORD=open "sesame" & co'"#;
 
-const TOKEN: &str = r#"
+pub(super) const TOKEN: &str = r#"
 login = [{ send = 'POST /sessions {"password": "$PASSWORD"}', keep = { TOKEN = "$.token" } }]
 headers = { Authorization = "Bearer $TOKEN" }"#;
 
-const FORM: &str = r#"
+pub(super) const FORM: &str = r#"
 login = [
   { send = "GET /login", keep = { CSRF = 'regex:value="([^"]+)"' } },
   "POST /login csrf=$CSRF&password=$PASSWORD",
@@ -118,24 +118,6 @@ fn a_flow_shrinks_to_its_beginning_and_its_saved_failure_needs_no_kept_value() {
     for (mode, code) in [("token forgets-notes", 1), ("token", 0)] {
         let regress = format!("regress failures/*.small.json --neighbours 1 --env MODE='{mode}' {PASSWORD}");
         assert_says(&run(&workspace, &regress), code, &[]);
-    }
-}
-
-#[test]
-fn no_file_has_a_password_or_a_token() {
-    for (login, mode) in [(TOKEN, "token"), (FORM, "form")] {
-        let Some(workspace) = notes(&format!("{login}{EVERYTHING}")) else { return };
-        let command = "test --nemesis kill --nemesis-interval 0.3 --nemesis-delay 1 --trace out.jsonl --html out.html --save out.json --junit out.xml";
-        assert_says(
-            &run(&workspace, &format!("{command} --env MODE='{mode} forgets-deletes' {PASSWORD}")),
-            1,
-            &[],
-        );
-        assert!(workspace.read("out.jsonl").contains("new session ***"));
-        for name in ["out.jsonl", "out.html", "out.json", "out.xml"] {
-            let text = workspace.read(name);
-            assert!(!text.contains("sesame") && !text.contains("secret/"), "{name}");
-        }
     }
 }
 
