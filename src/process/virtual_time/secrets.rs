@@ -207,9 +207,10 @@ mod tests {
 
     #[test]
     fn many_secrets_with_the_same_beginning_need_only_one_pass_over_a_text() {
-        let cookies =
-            Vec::from_iter((0..500).map(|number| format!("eyJhbGciOiJIUzI1NiJ9{}", "x".repeat(number % 50))));
-        assert_eq!(Secrets::new(&cookies).lengths.len(), 1);
+        let cookies = Vec::from_iter((0..2000).map(|number| format!("eyJhbGciOiJIUzI1NiJ9.{number}")));
+        let secrets = Secrets::new(&cookies);
+        assert_eq!(secrets.lengths.len(), 1, "each length takes a pass");
+        assert!(secrets.mask(&cookies.concat()).bytes().all(|byte| byte == b'*'));
     }
 
     #[test]
