@@ -8,10 +8,11 @@ use rumormill::Value;
 use rumormill::node::{Call, Context, ErrorCode, Node};
 use rumormill::rand::RngExt as _;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The settings of a node.
-#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
     /// `None` for a correct node.
@@ -19,13 +20,15 @@ pub struct Config {
 }
 
 /// A mistake in the use of a consensus library, planted for the tests to find.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Bug {
     /// A node acknowledges entries and votes before they are on its disk.
     SendBeforeSync,
     /// A leader answers reads from its own store, although another node may have replaced it.
     StaleRead,
+    /// A node applies a command again if the log has it twice.
+    AppliesTwice,
 }
 
 /// An entry of the replicated log.
@@ -66,9 +69,12 @@ impl Store {
     }
 
     /// Applies a committed command, and answers its client if this node proposed it.
-    pub fn apply<N: Node<Workload = LinKv>>(&mut self, command: Command, ctx: &mut Context<'_, N>) {
+    pub fn apply<N>(&mut self, command: Command, ctx: &mut Context<'_, N>)
+    where
+        N: Node<Workload = LinKv, Config = Config>,
+    {
         // The network may duplicate a proposal on its way to the leader.
-        if !self.applied_ids.insert(command.id) {
+        if !self.applied_ids.insert(command.id) && ctx.config().bug != Some(Bug::AppliesTwice) {
             return;
         }
         match self.pending.remove(&command.id) {
