@@ -286,6 +286,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     choices.final_requests = saved.final_requests;
     choices.load_arguments = saved.load_arguments;
     choices.failure = saved.failure;
+    choices.covered = saved.covered;
     choices.strict_disk = saved.strict_disk;
     choices.separate_changes = saved.separate_changes;
     // A saved scenario leaves out the keys that have the defaults of scenarios.

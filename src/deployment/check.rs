@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::Scalar;
-use super::http::{Layout, Selector};
+use super::http::{KIND_SEPARATOR, Layout, Selector};
 use super::templates::{RequestTemplate, looks_like_request};
 
 /// A command or a request that judges the system when it has recovered.
@@ -32,13 +32,13 @@ pub(crate) enum Demand {
     /// Only the exit status counts.
     Nothing,
     Prints(String),
-    /// It has the id of each acknowledged write once. `of` limits that to one type of request.
+    /// It has the id of each acknowledged write once. `of` limits that to some types of request.
     OnceIn {
-        of: Option<String>,
+        of: Option<Vec<String>>,
     },
     /// For each key, it has the id of a write that can have been the last.
     LatestIn {
-        of: Option<String>,
+        of: Option<Vec<String>>,
     },
 }
 
@@ -57,9 +57,9 @@ struct CheckKeys {
     /// In place of `run`: a request such as "GET /settings/$KEY", or a command, that must show the id of the
     /// last write to each key.
     latest_in: Option<String>,
-    /// The writes that the check looks for, such as "POST /orders".
+    /// The writes that the check looks for, such as "POST /orders", or a list of them.
     /// By default, those that it lists in a run without faults.
-    of: Option<String>,
+    of: Option<Kinds>,
     /// Where the listing has the id of each record, such as "$.items[*].title".
     ids: Option<Selector>,
     /// Where a page has the link to the next one, such as "$.next". By default, in the header Link.
@@ -71,11 +71,27 @@ struct CheckKeys {
     equal: bool,
 }
 
+#[derive(Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "expected a request such as \"POST /orders\", or a list of them")]
+#[schemars(inline)]
+enum Kinds {
+    One(String),
+    Several(Vec<String>),
+}
+
 impl TryFrom<CheckKeys> for Check {
     type Error = String;
 
     fn try_from(keys: CheckKeys) -> Result<Check, String> {
         let CheckKeys { run, prints, once_in, latest_in, of, ids, next, on, equal } = keys;
+        let of = match of {
+            None => None,
+            Some(Kinds::One(kind)) => Some(vec![kind]),
+            Some(Kinds::Several(kinds)) if kinds.is_empty() => {
+                return Err("`of` is empty; name a write in it, or remove it".to_owned());
+            }
+            Some(Kinds::Several(kinds)) => Some(kinds),
+        };
         let (text, demand) = match (run, prints, once_in, latest_in) {
             (None, None, Some(text), None) => (text, Demand::OnceIn { of }),
             (None, None, None, Some(text)) => (text, Demand::LatestIn { of }),
@@ -125,12 +141,18 @@ impl Demand {
 }
 
 impl Check {
-    /// Returns the type of the writes that it looks for, if it names one.
-    pub(crate) fn of(&self) -> Option<&str> {
+    /// Returns the types of the writes that it looks for, if it names them.
+    pub(crate) fn of(&self) -> Option<&[String]> {
         match &self.demand {
             Demand::OnceIn { of } | Demand::LatestIn { of } => of.as_deref(),
             Demand::Nothing | Demand::Prints(_) => None,
         }
+    }
+
+    /// Returns whether `of` names the writes of a request or a flow, or one of them.
+    pub(crate) fn names(&self, kind: &str) -> bool {
+        let is_named = |named: &String| named == kind || kind.split(KIND_SEPARATOR).any(|step| step == named);
+        self.of().unwrap_or_default().iter().any(is_named)
     }
 
     pub(crate) fn command(&self) -> Option<&String> {

@@ -92,6 +92,11 @@ impl Clients {
         samples
     }
 
+    /// Returns the types of the requests of `send`.
+    pub(crate) fn list_kinds(&self) -> Vec<String> {
+        self.send.iter().map(Flow::kind).collect()
+    }
+
     /// Returns the requests of `login`.
     pub(crate) fn list_login_requests(&self) -> Vec<HttpRequest> {
         self.login.steps.iter().map(|step| step.fill(&Values::SAMPLE)).collect()
@@ -169,13 +174,13 @@ impl Clients {
     }
 }
 
-/// Returns whether a request that a command has printed is a write with an id, of the type `of` or of any
+/// Returns whether a request that a command has printed is a write with an id, of a type in `of` or of any
 /// type.
-pub(crate) fn has_written_id(request: &str, of: Option<&str>) -> bool {
+pub(crate) fn has_written_id(request: &str, of: Option<&[String]>) -> bool {
     let fields: serde_json::Value = serde_json::from_str(request).unwrap_or_default();
     fields["id"].as_str().is_some_and(|id| !id.is_empty())
         && HttpRequest::from_json(request).is_none_or(|http| is_write(&http.method))
-        && of.is_none_or(|kind| fields["type"] == kind)
+        && of.is_none_or(|kinds| kinds.iter().any(|kind| fields["type"] == *kind))
 }
 
 /// Returns a path without its query, and with a star for each segment that has a digit.

@@ -44,6 +44,7 @@ mod faults;
 mod host_shell;
 mod http_errors;
 mod identity;
+mod keys;
 mod latest_in;
 mod log_files;
 mod log_patterns;
@@ -133,7 +134,7 @@ impl Servers {
         Servers {
             readiness: Readiness::new(&site, setup),
             exits: Exits::new(site.nodes.len()),
-            clients: Clients::new(scenario, setup),
+            clients: Clients::new(deployment, scenario, setup),
             checks: Checks::new(scenario),
             booted: IndexMap::default(),
             site,
@@ -311,13 +312,11 @@ impl Servers {
                 self.checks.step_check_host(&mut self.site, &mut self.clients, StepInput::Time, ctx)
             }
             (Event::Settled, _) => {
-                if !self.clients.has_only_failed_without_faults(&self.site) {
-                    // A client that owes a response has the same time as the servers, and its successor needs
-                    // some, too.
-                    let extra =
-                        if self.site.deployment.clients.must_recover { RECOVERY_TIME } else { Span::ZERO };
-                    self.site.timeline.repeats_until = self.site.timeline.recovery_deadline() + extra;
-                }
+                // A client that owes a response has the same time as the servers, and its successor needs
+                // some, too.
+                let extra =
+                    if self.site.deployment.clients.must_recover { RECOVERY_TIME } else { Span::ZERO };
+                self.site.timeline.repeats_until = self.site.timeline.recovery_deadline() + extra;
                 self.readiness.await_end_of_faults(&mut self.site, now);
             }
         }

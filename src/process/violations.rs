@@ -67,6 +67,8 @@ rumormill_core::identifiers! {
         StuckClient = "client did not recover",
         /// Requests of one type get no answer, but that may be what the system intends.
         Unanswered = "requests get no answer",
+        /// No request of one type has succeeded, although others have.
+        UnservedType = "a request never succeeds",
         /// A check had no write to look for, only a part of its listing, or a listing that still grew.
         UndecidedCheck = "check cannot decide",
         /// Threads of a server stay busy. They may wait for a timer, which cannot expire meanwhile.
@@ -150,6 +152,7 @@ impl ViolationKind {
             | Self::ServerStopped
             | Self::StuckClient
             | Self::Unanswered
+            | Self::UnservedType
             | Self::UndecidedCheck
             | Self::FatalSignal
             | Self::ForbiddenLine
@@ -197,6 +200,7 @@ pub(super) fn is_caused_by_node(problem: &Problem) -> bool {
                 | ViolationKind::NoSuccess
                 | ViolationKind::Spins
                 | ViolationKind::Unanswered
+                | ViolationKind::UnservedType
                 | ViolationKind::UndecidedCheck
         )
     )

@@ -59,6 +59,10 @@ pub struct SystemChoices {
     /// With them, `regress` sees that the system rejects one now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub served: Option<Vec<String>>,
+    /// For each check that failed in that run, the types of the writes that it covered.
+    /// It still covers them if the system file gains another check.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub covered: BTreeMap<String, Vec<String>>,
     /// The `settle` and the `timeout` that the system file had.
     /// If it has a longer one later, the scenario gets that.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]

@@ -208,6 +208,7 @@ pub(crate) fn with_identity(mut scenario: Scenario, summary: &Summary) -> Scenar
     let identity = summary.fingerprint(&scenario);
     if let Some(system) = &mut scenario.system {
         system.failure = identity;
+        system.covered = summary.programs.covered_writes.clone();
         system.served = (scenario.workload.name == REQUESTS).then(|| summary.programs.served_types.clone());
     }
     scenario

@@ -2,7 +2,7 @@
 
 use super::{Validation, require};
 use crate::base::hash::IndexMap;
-use crate::deployment::http::validate_header;
+use crate::deployment::http::{KIND_SEPARATOR, validate_header};
 use crate::deployment::templates::{
     COUNTERS, Flow, NEXT, RequestTemplate, TextTemplate, Variable, looks_like_request,
 };
@@ -253,10 +253,11 @@ impl Deployment {
         let steps = writes.iter().flat_map(|flow| &flow.steps).filter(|step| step.is_write());
         let kinds = Vec::from_iter(steps.map(RequestTemplate::kind));
         let kinds = Vec::from_iter(kinds.iter().map(String::as_str));
-        if kinds.contains(&of) {
-            return Ok(());
-        }
-        Err(ScenarioError::unknown_name("write", of, &kinds).under_key(&format!("{path}.of")))
+        let is_known = |kind: &str| {
+            kinds.contains(&kind) || kind.split(KIND_SEPARATOR).all(|step| kinds.contains(&step))
+        };
+        let Some(unknown) = of.iter().find(|kind| !is_known(kind)) else { return Ok(()) };
+        Err(ScenarioError::unknown_name("write", unknown, &kinds).under_key(&format!("{path}.of")))
     }
 }
 

@@ -11,6 +11,7 @@ use super::agenda::EventId;
 use super::client_links::{ArrivedPackets, Links, new_links};
 use super::client_processes::ClientProcess;
 use super::examination::ProbeTarget;
+use super::keys::{EarlyRead, Finding, Keys};
 use super::one_client::Aim;
 use super::outcomes::{FailedRequest, Outcomes};
 use super::site::Site;
@@ -19,7 +20,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
-use crate::deployment::REQUESTS;
+use crate::deployment::{Deployment, REQUESTS};
 use crate::node::{Call, ErrorCode, Rejection};
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
 use crate::process::line::{shorten_line, type_tag};
@@ -56,6 +57,7 @@ pub(super) struct Clients {
     /// `None` until the examination begins.
     pub(super) probe_target: Option<ProbeTarget>,
     pub(super) outcomes: Outcomes,
+    keys: Keys,
     pub(super) links: Links,
     /// The faults of single clients, by their indices.
     pub(super) aims: IndexMap<usize, Aim>,
@@ -91,6 +93,8 @@ pub(super) struct OpenRequest {
     move_count: usize,
     /// The timeout of the present attempt, if another one may follow.
     overdue: Option<EventId>,
+    /// The write that the call is for, while the client reads the value that it would replace.
+    waiting_write: Option<(Body, EarlyRead)>,
 }
 
 impl Client {
@@ -100,7 +104,11 @@ impl Client {
 }
 
 impl Clients {
-    pub(super) fn new(scenario: &Scenario, setup: &Setup<ExternalNode>) -> Clients {
+    pub(super) fn new(
+        deployment: &'static Deployment,
+        scenario: &Scenario,
+        setup: &Setup<ExternalNode>,
+    ) -> Clients {
         Clients {
             list: Vec::new(),
             kind: ClientKind::for_workload(&scenario.workload.name),
@@ -110,6 +118,7 @@ impl Clients {
             final_node: None,
             probe_target: None,
             outcomes: Outcomes::default(),
+            keys: Keys::new(deployment),
             links: Links {
                 network: new_links(setup, None),
                 cuts: Vec::new(),
@@ -190,9 +199,24 @@ impl Clients {
         &mut self,
         site: &mut Site,
         index: usize,
-        result: Result<Body, Rejection>,
+        mut result: Result<Body, Rejection>,
         ctx: &mut NodeContext<'_>,
     ) {
+        let Some(request) = &mut self.list[index].request else { return };
+        if let Some((write, read)) = request.waiting_write.take() {
+            request.body = write;
+            let finding = self.keys.judge_read(site, &read, &result, ctx.host_time());
+            return self.continue_write(site, index, finding, ctx);
+        }
+        if request.is_final {
+            result = result.or_else(|error| self.keys.accept_absent_key(&request.body, error));
+        } else {
+            self.keys.note_response(index, &request.body, &result, ctx.host_time());
+            if let Ok(response) = &result {
+                self.keys.note_success(site, &request.body, response);
+            }
+        }
+
         if let Err(rejection) = &result
             && self.will_repeat(site, index, Some(rejection.code), ctx.host_time())
         {
@@ -222,6 +246,39 @@ impl Clients {
         }
     }
 
+    /// Sends or drops a write whose key has been read.
+    fn continue_write(&mut self, site: &mut Site, index: usize, finding: Finding, ctx: &mut NodeContext<'_>) {
+        let now = ctx.host_time();
+        let Some(mut request) = self.take_request(site, index) else { return };
+        request.is_written = false;
+        match finding {
+            Finding::Right => self.begin_request_of_load(site, index, request, now),
+            Finding::Unreadable => {
+                self.keys.note_request(site, index, &request.body, now);
+                self.schedule_attempt(site, index, request, now);
+            }
+            Finding::Wrong(check) => {
+                let text = format!("not sent, since it would replace a value that the check {check} doubts");
+                ctx.reject(request.call, ErrorCode::TemporarilyUnavailable, text);
+            }
+        }
+    }
+
+    /// Schedules a request of the load, or the read that must come before it.
+    fn begin_request_of_load(&mut self, site: &mut Site, index: usize, mut request: OpenRequest, now: Time) {
+        // A read would only fail like the write, while the node is down.
+        let is_up = site.machines.processes.contains_key(&self.list[index].node);
+        let read = if is_up { self.keys.find_early_read(site, &request.body) } else { None };
+        match read {
+            Some(read) => {
+                let write = std::mem::replace(&mut request.body, read.request.clone());
+                request.waiting_write = Some((write, read));
+            }
+            None => self.keys.note_request(site, index, &request.body, now),
+        }
+        self.schedule_attempt(site, index, request, now);
+    }
+
     fn take_request(&mut self, site: &mut Site, index: usize) -> Option<OpenRequest> {
         let mut request = self.list[index].request.take()?;
         if let Some(id) = request.overdue.take() {
@@ -241,7 +298,10 @@ impl Clients {
             && error.is_some_and(ErrorCode::is_definite)
             && self.outcomes.final_servers.iter().any(|node| *node != self.list[index].node)
             && request.retry_count >= QUICK_RETRIES;
-        now < site.timeline.repeats_until && !is_follower && !error.is_some_and(describes_state)
+        now < site.timeline.repeats_until
+            && !is_follower
+            && !error.is_some_and(describes_state)
+            && !self.has_only_failed_without_faults(site)
     }
 
     /// Repeats a final request of the user on the next node, with a pause after each round.
@@ -317,6 +377,9 @@ impl Clients {
         now: Time,
     ) {
         let Client { name, node, request: Some(request), .. } = &self.list[index] else { return };
+        if request.waiting_write.is_some() {
+            return;
+        }
         let failure = FailedRequest { client: *name, node: *node, at: now, words, log };
         self.outcomes.add_failure(type_tag(&request.body.text), failure);
         if request.is_final {
@@ -374,9 +437,13 @@ impl Clients {
             retry_count: 0,
             move_count: 0,
             overdue: None,
+            waiting_write: None,
         };
+        if !is_final {
+            return self.begin_request_of_load(site, index, request, now);
+        }
         self.schedule_attempt(site, index, request, now);
-        if is_final && self.probe_target.is_none() {
+        if self.probe_target.is_none() {
             self.prepare_for_final_requests(site, index, now);
         }
     }
@@ -411,17 +478,31 @@ impl Clients {
         let Some(index) = self.list.iter().position(has_call) else { return };
         self.time_out_client(site, index, ctx.host_time());
         self.take_request(site, index);
+        self.keys.note_timeout();
         self.wake_clients_on(site, ctx.me(), ctx.host_time());
     }
 
     /// Repeats a final read with a new process, because its client has not answered in time.
-    pub(super) fn repeat_overdue_request(&mut self, site: &mut Site, index: usize, ctx: &NodeContext<'_>) {
+    /// Ends it if no request has ever succeeded.
+    pub(super) fn repeat_overdue_request(
+        &mut self,
+        site: &mut Site,
+        index: usize,
+        ctx: &mut NodeContext<'_>,
+    ) {
         let now = ctx.host_time();
-        if self.will_repeat(site, index, None, now) {
-            self.time_out_client(site, index, now);
-            self.move_request(site, index, now);
-            self.wake_clients_on(site, ctx.me(), now);
+        let will_repeat = self.will_repeat(site, index, None, now);
+        if !will_repeat && !self.has_only_failed_without_faults(site) {
+            return;
         }
+
+        self.time_out_client(site, index, now);
+        if will_repeat {
+            self.move_request(site, index, now);
+        } else if let Some(request) = self.take_request(site, index) {
+            ctx.reject(request.call, ErrorCode::Timeout, "no response");
+        }
+        self.wake_clients_on(site, ctx.me(), now);
     }
 
     /// Records that a client has not answered the request that it has got, and ends its process unless that

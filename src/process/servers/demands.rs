@@ -201,10 +201,11 @@ impl Checks {
         if let Baseline::Known(listed) = &site.run.baseline {
             if !listed.is_complete(site.deployment) && check.of().is_none() {
                 return Err(Objection::Unclear {
-                    text:
-                        "the run without faults that tells which writes it must list did not reach all checks"
-                            .to_owned(),
-                    advice: "correct what `rumormill test` reports, or name the writes with `of`".to_owned(),
+                    text: format!(
+                        "the run without faults that tells which writes it must list has failed: {}",
+                        listed.error.trim_end_matches('.')
+                    ),
+                    advice: "correct that, or name the writes with `of`".to_owned(),
                     outlook: Outlook::Final,
                 });
             }

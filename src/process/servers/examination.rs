@@ -8,19 +8,25 @@ use std::sync::{Mutex, MutexGuard};
 use rumormill_core::internal::{RECOVERY_TIME, WarningKind};
 
 use super::Servers;
+use super::http_errors::describe_http_error;
+use super::recovery::find_rejection;
 use crate::base::id::NodeId;
 use crate::base::rounded::format_span;
+use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
+use crate::deployment::http::HttpError;
 use crate::deployment::templates::{RequestId, find_generated_id};
+use crate::process::line::{shorten, type_tag};
 use crate::process::virtual_time::checks::{
-    Cluster, ControlHistory, ControlPlan, EndedRun, Examination, Examine,
+    CheckFailure, Cluster, ControlHistory, ControlPlan, EndedRun, Examination, Examine, RefusedRead,
 };
 use crate::process::virtual_time::patience::Patience;
 use crate::process::{Body, lock};
-use crate::workload::{Entry, Verdict};
+use crate::workload::{Entry, Phase, Verdict};
 
 mod checks;
+mod coverage;
 mod output;
 mod probes;
 mod survivors;
@@ -74,6 +80,36 @@ impl Examine for Mutex<Servers> {
 
     fn list_passing_checks(&self, run: &EndedRun<'_>, cluster: &mut Cluster<'_>, start: Time) -> Vec<String> {
         Examiner::new(self, run, cluster).list_passing_checks(start).unwrap_or_default()
+    }
+
+    fn find_failure_of(
+        &self,
+        run: &EndedRun<'_>,
+        cluster: &mut Cluster<'_>,
+        name: &str,
+    ) -> Option<CheckFailure> {
+        Examiner::new(self, run, cluster).find_failure_of(name)
+    }
+
+    fn find_refused_read(&self, history: &[Entry<Body, Body>]) -> Option<RefusedRead> {
+        let site = &mut lock(self).site;
+        if site.run.first_violation().is_some() {
+            return None;
+        }
+        history.iter().filter(|entry| entry.phase == Phase::Final).find_map(|entry| {
+            let error = find_rejection(entry)?;
+            let request = &entry.request.text;
+            if !HttpError::of(request, error)?.is_refusal() || site.deployment.find_reader(request).is_none()
+            {
+                return None;
+            }
+            let text = format!(
+                "a check's request is refused even without faults: `{}` {}",
+                shorten(&type_tag(request)),
+                describe_http_error(site.deployment, &entry.request, error)
+            );
+            Some(RefusedRead { node: entry.node, text: printable(&text) })
+        })
     }
 }
 

@@ -12,11 +12,14 @@ mod series;
 #[cfg(test)]
 mod tests;
 
-pub(super) use answers::{Answers, Attempt, FaultyTime, MIN_WAIT, Reply, RequestType};
+pub(super) use answers::{Answers, Attempt, FaultyTime, MIN_WAIT, Reply, RequestType, find_rejection};
 use answers::{MIN_SERIES, Origin};
 pub(super) use baseline::Baseline;
 use baseline::Habit;
 pub(super) use series::Series;
+
+/// The only status from 500 on with which a follower refuses on purpose.
+const STANDBY_STATUS: u16 = 503;
 
 /// The state in which a run has ended.
 pub(super) struct Ending {
@@ -28,6 +31,10 @@ pub(super) struct Ending {
     pub(super) must_clients_recover: bool,
     /// Whether a correct system may never serve again after the faults of this run.
     pub(super) has_lasting_faults: bool,
+    /// Whether the run may lack the requests that others need in order to succeed.
+    pub(super) is_load_shrunk: bool,
+    /// The types of the templates in the system file.
+    pub(super) templates: Vec<String>,
 }
 
 #[derive(Clone, Copy)]
@@ -62,6 +69,8 @@ pub(super) enum Symptom {
     UnservedType(usize),
     /// The nodes do not serve this type, but that can happen without faults, too.
     Unproven(usize),
+    /// No request of this type has ever succeeded, so the run has not tested it.
+    NeverServed(usize),
     /// The client with this number is stuck.
     StuckClient(u32),
 }
@@ -80,7 +89,15 @@ pub(super) fn judge(ending: &Ending, baseline: &Baseline) -> Vec<Doubt> {
 
     for (index, requests) in ending.answers.types.iter().enumerate() {
         let comparison = Comparison { answers: &ending.answers, requests, baseline };
-        for (node, severity) in comparison.list_shortfalls() {
+        let shortfalls = comparison.list_shortfalls();
+        if shortfalls.iter().all(|(_, severity)| *severity == Severity::Warning)
+            && is_untested(ending, requests)
+        {
+            let nodes = Vec::from_iter(requests.attempts.last().map(|last| last.node));
+            doubts.push(Doubt { symptom: Symptom::NeverServed(index), severity: Severity::Unknown, nodes });
+            continue;
+        }
+        for (node, severity) in shortfalls {
             let symptom = if severity == Severity::Warning {
                 Symptom::Unproven(index)
             } else if ending.answers.is_live(node) {
@@ -102,6 +119,21 @@ pub(super) fn judge(ending: &Ending, baseline: &Baseline) -> Vec<Doubt> {
     }
     doubts.sort_by_key(|doubt| std::cmp::Reverse(doubt.severity));
     doubts
+}
+
+/// Returns whether a type has never succeeded, although it should have. Only a template must do more than
+/// get refused: a program may print requests that it expects to be.
+fn is_untested(ending: &Ending, requests: &RequestType) -> bool {
+    let has_succeeded =
+        requests.attempts.iter().any(|attempt| attempt.is_served() && attempt.status.is_none());
+    if has_succeeded || ending.is_load_shrunk {
+        return false;
+    }
+
+    let mut replies = ending.answers.nodes.iter().filter_map(|node| requests.last_reply_of(*node)).peekable();
+    let is_unanswered = replies.peek().is_some() && replies.all(|reply| reply >= Reply::Failed);
+    is_unanswered
+        || (ending.templates.contains(&requests.name) && ending.answers.has_unprovoked_refusals(requests))
 }
 
 /// Adds the doubt about one node, or joins it with a like one. Silent nodes are one doubt for all types.
@@ -150,10 +182,13 @@ impl Comparison<'_> {
             let severity = match followers.iter().position(|reply| last.reply <= *reply) {
                 Some(index) => {
                     followers.remove(index);
-                    if self.answers.is_live(last.node) {
+                    if last.is_server_error() && last.status != Some(STANDBY_STATUS) {
+                        Severity::Unknown
+                    } else if self.answers.is_live(last.node) {
                         continue;
+                    } else {
+                        Severity::Warning
                     }
-                    Severity::Warning
                 }
                 None if self.may_be_right(last) => Severity::Warning,
                 None => Severity::Failure,
@@ -166,7 +201,7 @@ impl Comparison<'_> {
     /// Grades a type that no node serves. `leaders` has the last attempts of the nodes that do best.
     fn grade_role(&self, leaders: &[&Attempt]) -> Option<Severity> {
         if self.list_habits().all(|habit| matches!(habit, Habit::Never(_))) {
-            // A type that never works has a warning of its own.
+            // `is_untested` decides about a type that never works.
             return None;
         }
         if leaders.iter().all(|last| self.may_be_right(last)) {

@@ -49,15 +49,19 @@ pub(super) enum Effect {
 }
 
 /// Returns the writes of a history in its order.
-/// With `of`, only requests of that type count as storing an id.
-pub(super) fn list_writes(history: &[Entry<Body, Body>], of: Option<&str>, is_due: IsDue<'_>) -> Vec<Write> {
+/// With `of`, only requests of those types count as storing an id.
+pub(super) fn list_writes(
+    history: &[Entry<Body, Body>],
+    of: Option<&[String]>,
+    is_due: IsDue<'_>,
+) -> Vec<Write> {
     history.iter().enumerate().filter_map(|(position, entry)| to_write(position, entry, of, is_due)).collect()
 }
 
 fn to_write(
     position: usize,
     entry: &Entry<Body, Body>,
-    of: Option<&str>,
+    of: Option<&[String]>,
     is_due: IsDue<'_>,
 ) -> Option<Write> {
     let fields: Value = serde_json::from_str(&entry.request.text).ok()?;
@@ -66,7 +70,10 @@ fn to_write(
     // For a client of the user's own, any request with an id is a write.
     let own = vec![(fields["type"].as_str().unwrap_or_default(), "POST")];
     let steps = request.as_ref().map_or(own, HttpRequest::list_planned_steps);
-    let is_counted = |kind: &str, method: &str| is_write(method) && of.is_none_or(|of| of == kind);
+    let write_kind = to_write_kind(&steps);
+    let is_counted = |kind: &str, method: &str| {
+        is_write(method) && of.is_none_or(|of| of.iter().any(|named| named == kind || *named == write_kind))
+    };
     if !steps.iter().any(|(kind, method)| is_counted(kind, method)) {
         return None;
     }
@@ -92,17 +99,22 @@ fn to_write(
     if (fate != Fate::Refused && !is_due(entry)) || (fate == Fate::Deleted && is_repeated) {
         fate = Fate::Unknown;
     }
-    let kinds = steps.iter().filter(|(_, method)| is_write(method)).map(|(kind, _)| *kind);
     Some(Write {
         id: id.to_owned(),
         key: fields.get("key").cloned(),
-        kind: Vec::from_iter(kinds).join(KIND_SEPARATOR),
+        kind: write_kind,
         position,
         fate,
         may_be_deleted,
         is_final,
         is_repeated,
     })
+}
+
+/// Returns the [`Write::kind`] of the requests with these types and methods.
+pub(super) fn to_write_kind(steps: &[(&str, &str)]) -> String {
+    let kinds = steps.iter().filter(|(_, method)| is_write(method)).map(|(kind, _)| *kind);
+    Vec::from_iter(kinds).join(KIND_SEPARATOR)
 }
 
 impl Fate {

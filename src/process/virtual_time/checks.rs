@@ -12,9 +12,8 @@ use crate::deployment::{Deployment, REQUESTS, RoleId};
 use crate::process::erased_workload::Grace;
 use crate::process::violations::is_caused_by_node;
 use crate::process::{Body, ErasedWorkload, ExternalNode};
-use crate::run::Protocol as _;
 use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::fault::Fault;
 use crate::sim::{Digest, Setup};
 use crate::workload::{Entry, Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
 
@@ -134,6 +133,13 @@ pub(crate) struct ControlHistory {
     pub(crate) exited: Vec<NodeId>,
 }
 
+/// The request of a check that a node has refused.
+pub(crate) struct RefusedRead {
+    pub(crate) node: NodeId,
+    /// A sentence with the response.
+    pub(crate) text: String,
+}
+
 /// The questions to servers whose run has ended. Only `servers` can ask them, which some platforms lack.
 pub(crate) trait Examine {
     /// Runs the user's checks, and then the probes.
@@ -149,6 +155,17 @@ pub(crate) trait Examine {
 
     /// Runs each check once, but not before `start`. Returns the names of those that pass.
     fn list_passing_checks(&self, run: &EndedRun<'_>, cluster: &mut Cluster<'_>, start: Time) -> Vec<String>;
+
+    /// Runs the checks with all their retries, and returns the failure of the one with this name.
+    fn find_failure_of(
+        &self,
+        run: &EndedRun<'_>,
+        cluster: &mut Cluster<'_>,
+        name: &str,
+    ) -> Option<CheckFailure>;
+
+    /// Describes the first request of a check that the servers have refused to the end.
+    fn find_refused_read(&self, history: &[Entry<Body, Body>]) -> Option<RefusedRead>;
 }
 
 impl TimedFailure {
@@ -199,27 +216,27 @@ impl EndedRun<'_> {
     /// Runs the same requests without faults, and then follows the plan.
     /// Returns `None` if that run ends early.
     pub(crate) fn run_control(&self, plan: &ControlPlan) -> Option<ControlHistory> {
-        let mut scenario = self.to_plain_scenario();
-        scenario.faults.retain(|fault| matches!(fault.fault, FaultKind::Join(_)));
-        scenario.deviations.clear();
+        let scenario = self.inputs.to_scenario_without_faults(self.listed_faults.clone());
         self.inputs.run_beside(&scenario, self.state, &|examiner, run, cluster| {
             examiner.follow_plan(run, cluster, plan)
         })
     }
 
-    /// Repeats the run with checks that begin only at `start`. Returns the names of those that pass.
-    pub(crate) fn run_with_late_checks(&self, start: Time) -> Vec<String> {
-        let passing =
-            self.inputs.run_beside(&self.to_plain_scenario(), self.state, &|examiner, run, cluster| {
-                examiner.list_passing_checks(run, cluster, start)
-            });
-        passing.unwrap_or_default()
+    /// Runs the same requests without faults, and returns what the check with this name then objects to.
+    pub(crate) fn find_failure_without_faults(&self, name: &str) -> Option<CheckFailure> {
+        let scenario = self.inputs.to_scenario_without_faults(self.listed_faults.clone());
+        self.inputs.run_beside(&scenario, self.state, &|examiner, run, cluster| {
+            examiner.find_failure_of(run, cluster, name)
+        })?
     }
 
-    /// Returns the scenario with the requests and the faults of this run written out.
-    fn to_plain_scenario(&self) -> Scenario {
-        let resolved = self.inputs.protocol.resolve(self.scenario).unwrap_or_else(|| self.scenario.clone());
-        Scenario { faults: self.listed_faults.clone(), nemesis: None, ..resolved }
+    /// Repeats the run with checks that begin only at `start`. Returns the names of those that pass.
+    pub(crate) fn run_with_late_checks(&self, start: Time) -> Vec<String> {
+        let scenario = self.inputs.to_plain_scenario(self.listed_faults.clone());
+        let passing = self.inputs.run_beside(&scenario, self.state, &|examiner, run, cluster| {
+            examiner.list_passing_checks(run, cluster, start)
+        });
+        passing.unwrap_or_default()
     }
 
     /// Returns whether a correct role may never serve again, given what has happened to it.

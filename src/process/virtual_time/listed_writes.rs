@@ -4,6 +4,7 @@
 //! A run cannot tell that by itself: a check that lacks all writes of a type may have lost them, or may be
 //! for another type.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::{SystemChoices, with_drawn_system};
@@ -12,6 +13,7 @@ use serde_json::json;
 use super::resolve::to_raw;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::time::{Span, Time};
+use crate::deployment::http::KIND_SEPARATOR;
 use crate::deployment::{Demand, Deployment};
 use crate::scenario::document::{Document, Raw};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
@@ -44,6 +46,12 @@ pub(crate) struct ListedWrites {
     pub(crate) checks: IndexMap<String, ListedKinds>,
     /// The types of the writes that were acknowledged.
     pub(crate) acknowledged: IndexSet<String>,
+    /// Whether a template of a write has never succeeded.
+    pub(crate) has_failed_type: bool,
+    /// The first problem of the run.
+    pub(crate) error: String,
+    /// What checks have covered in the run of a saved failure. They still do, whatever this run shows.
+    pub(crate) saved: BTreeMap<String, Vec<String>>,
 }
 
 /// The types of the writes that one check has listed.
@@ -54,7 +62,40 @@ pub(crate) struct ListedKinds {
     pub(crate) deleted: IndexSet<String>,
 }
 
+impl Baseline {
+    /// Returns whether the check with this name looks for the writes of a type, even if it lists none.
+    pub(crate) fn covers(
+        &self,
+        name: &str,
+        kind: &str,
+        key: Option<&serde_json::Value>,
+        deployment: &Deployment,
+    ) -> bool {
+        let check = &deployment.checks[name];
+        match self {
+            Baseline::Recording(_) => false,
+            Baseline::NotNeeded | Baseline::Known(_) if check.of().is_some() => check.names(kind),
+            Baseline::NotNeeded => true,
+            Baseline::Known(listed) => listed.belongs_to(name, kind, key, deployment),
+        }
+    }
+
+    /// Returns whether the check with this name may keep the ids of a type that were deleted.
+    pub(crate) fn keeps_deleted(&self, name: &str, kind: &str) -> bool {
+        matches!(self, Baseline::Known(listed) if listed.keeps_deleted(name, kind))
+    }
+}
+
+/// Returns the type under which a saved failure lists the deletes of the writes of a type.
+pub(crate) fn to_deleted_kind(kind: &str) -> String {
+    format!("{kind}{KIND_SEPARATOR}DELETE")
+}
+
 impl ListedWrites {
+    fn is_saved(&self, name: &str, kind: &str) -> bool {
+        self.saved.get(name).is_some_and(|kinds| kinds.iter().any(|saved| saved == kind))
+    }
+
     pub(crate) fn is_complete(&self, deployment: &Deployment) -> bool {
         deployment
             .checks
@@ -65,6 +106,7 @@ impl ListedWrites {
     /// Returns whether a check keeps the ids that a DELETE removes from another check, as an audit log does.
     pub(crate) fn keeps_deleted(&self, name: &str, kind: &str) -> bool {
         self.checks.get(name).is_some_and(|kinds| kinds.deleted.contains(kind))
+            && !self.is_saved(name, &to_deleted_kind(kind))
             && self.checks.values().any(|kinds| kinds.all.contains(kind) && !kinds.deleted.contains(kind))
     }
 
@@ -79,6 +121,9 @@ impl ListedWrites {
         key: Option<&serde_json::Value>,
         deployment: &Deployment,
     ) -> bool {
+        if self.is_saved(name, kind) {
+            return true;
+        }
         let is_listed = self.checks.values().any(|kinds| kinds.all.contains(kind));
         if is_listed || !self.acknowledged.contains(kind) || !self.is_complete(deployment) {
             return self.checks.get(name).is_some_and(|kinds| kinds.all.contains(kind));
@@ -86,7 +131,7 @@ impl ListedWrites {
 
         let mut open =
             Vec::from_iter(deployment.checks.iter().filter(|(_, check)| check.demand.is_about_writes()));
-        if open.iter().any(|(_, check)| check.of() == Some(kind)) {
+        if open.iter().any(|(_, check)| check.names(kind)) {
             return false;
         }
         open.retain(|(_, check)| check.of().is_none());
@@ -98,12 +143,12 @@ impl ListedWrites {
 }
 
 /// Returns the run without faults for a scenario.
-/// It has the same nodes and settings, but nothing else of its seed.
-pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment) -> Scenario {
+/// It has the same nodes and settings, but nothing else of its seed. Its requests begin after `warmup`.
+pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment, warmup: Span) -> Scenario {
     let scenario = with_drawn_system(scenario);
     let served = deployment.nodes_of(deployment.served_role(), &scenario.members());
     let mut operations = Vec::new();
-    let mut at = Time::ZERO;
+    let mut at = Time::ZERO + warmup;
     for (round, (client, node)) in (0..).zip(&served).cycle().take(served.len().max(MIN_ROUNDS)).enumerate() {
         for request in deployment.clients.list_samples(round) {
             operations.push(ExplicitOperation { at, client, node: *node, request: to_raw(&request) });
@@ -114,7 +159,7 @@ pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment)
     let has_templates = deployment.clients.requests.is_none();
     let load = json!({
         "rate": deployment.clients.rate.unwrap_or(DEFAULT_RATE),
-        "time_limit": if has_templates { at.since(Time::ZERO) + INTERVAL } else { deployment.time_limit() },
+        "time_limit": if has_templates { at.since(Time::ZERO + warmup) + INTERVAL } else { deployment.time_limit() },
     });
     let mut system = SystemChoices::default();
     if let Some(drawn) = scenario.system {
@@ -130,6 +175,7 @@ pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment)
         names: scenario.names,
         absent: scenario.absent,
         start_date: scenario.start_date,
+        warmup,
         timeout: scenario.timeout,
         settle: scenario.settle,
         protocol: scenario.protocol,

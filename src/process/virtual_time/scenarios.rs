@@ -13,11 +13,12 @@ use super::single_run::{Extras, RunResult, SingleRun};
 use super::{PreparationError, ProgramPool, SpawnMode, UnsupportedProgram};
 use crate::base::hash::stable_hash;
 use crate::base::rng::Reseed;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::cancellation;
-use crate::deployment::REQUESTS;
+use crate::deployment::{REQUESTS, has_written_id};
 use crate::process::erased_workload::ErasedWorkload;
+use crate::process::line::type_tag;
 use crate::process::sized_values::{self, size_error};
 use crate::process::system::{ClientKind, System};
 use crate::process::violations::is_caused_by_node;
@@ -45,6 +46,10 @@ const MAX_READ_BYTES: usize = 16_000_000;
 
 /// Maximum number of clients with `--client`.
 const MAX_CLIENT_PROGRAMS: u32 = 1_000;
+
+/// Virtual time before the first request, if the run that assigns writes to checks is tried again.
+/// A server may be ready before it can serve.
+const WARM_UP: Span = Span::from_secs(30);
 
 /// The workloads whose writes only add to the state, which each node reads once at the end.
 pub(super) const GROWING_WORKLOADS: [&str; 4] =
@@ -250,31 +255,49 @@ impl ExternalProtocol {
         Some(resolve(scenario, system.file()?, self.protocol, &print))
     }
 
-    /// Returns what the checks list in a run without faults, if they need to know. That run is made once.
+    /// Returns what the checks list in a run without faults, if they need to know.
     fn find_baseline(&self, scenario: &Scenario) -> Baseline {
         let Some(deployment) = self.pool.system.file() else { return Baseline::NotNeeded };
         if !deployment.has_open_listings() || scenario.workload.name != REQUESTS {
             return Baseline::NotNeeded;
         }
-        let scenario = to_baseline_scenario(scenario, deployment);
-        let hash = stable_hash(&scenario);
+        let mut listed = self.list_writes(&to_baseline_scenario(scenario, deployment, Span::ZERO));
+        if !listed.is_complete(deployment) || listed.has_failed_type {
+            listed = self.list_writes(&to_baseline_scenario(scenario, deployment, WARM_UP));
+        }
+        if let Some(system) = &scenario.system
+            && !system.covered.is_empty()
+        {
+            Arc::make_mut(&mut listed).saved = system.covered.clone();
+        }
+        Baseline::Known(listed)
+    }
+
+    /// Returns what the checks list in the run of a scenario. That run is made once.
+    fn list_writes(&self, scenario: &Scenario) -> Arc<ListedWrites> {
+        let hash = stable_hash(scenario);
         let mut known = lock(&self.pool.listed_writes);
         if let Some(listed) = known.get(&hash) {
-            return Baseline::Known(listed.clone());
+            return listed.clone();
         }
 
         let cancellation = cancellation::Cancellation::new();
         let recorded = Arc::new(Mutex::new(ListedWrites::default()));
         let extras = Extras { baseline: Some(&Baseline::Recording(recorded.clone())), ..Extras::default() };
         let inspection = self.pool.replace_inspection(None);
-        self.run_within_file_limit(&scenario, None, None, extras);
+        let summary = self.run_within_file_limit(scenario, None, None, extras).summary;
         self.pool.replace_inspection(inspection);
 
-        let listed = Arc::new(lock(&recorded).clone());
+        let error = summary.problems.first().map(|problem| problem.text.clone()).unwrap_or_default();
+        let requests = scenario.operations.iter().flatten().map(|operation| &operation.request.0);
+        let has_failed_type = requests
+            .filter(|request| has_written_id(request, None))
+            .any(|request| !summary.programs.served_types.contains(&type_tag(request)));
+        let listed = Arc::new(ListedWrites { error, has_failed_type, ..lock(&recorded).clone() });
         if cancellation.check().is_none() {
             known.insert(hash, listed.clone());
         }
-        Baseline::Known(listed)
+        listed
     }
 
     /// Waits until enough file descriptors are free, and then runs the scenario.

@@ -11,14 +11,14 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
-    SharedDriver, Steering, WithoutLogs, add_warnings, aimed_hits, check_simulation, excuse_refusals,
-    list_faults, lock_driver, run_with_guard, set_disk_counters, stop_evidence, to_driver, with_driver,
-    with_next_observer, with_reactor,
+    SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits, check_simulation,
+    excuse_refusals, list_faults, lock_driver, run_with_guard, set_disk_counters, stop_evidence, to_driver,
+    with_driver, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
 use super::SpawnMode;
-use super::checks::{Cluster, EndedRun, Examine, aim_final_requests};
+use super::checks::{Cluster, EndedRun, Examine, RefusedRead, aim_final_requests};
 use super::hung_requests::fails_by_silence;
 use super::inspected_run::{self, InspectionFeed};
 use super::late_reads::{LatePass, read_again};
@@ -42,6 +42,7 @@ use crate::process::forwarding::find_forwarding;
 use crate::process::line::type_tag;
 use crate::process::sized_values::CopyCounter;
 use crate::process::system::System;
+use crate::process::violations::ViolationKind;
 use crate::process::{ExternalNode, Observed};
 use crate::run::{FinishedRun, Protocol as _, Summary, catch_node_panic};
 use crate::scenario::Scenario;
@@ -219,6 +220,11 @@ impl SingleRun<'_> {
                 }
                 Recovery::default()
             });
+        }
+        if let Some(problem) = run.abort_reason.clone().or_else(|| run.state.first_violation()) {
+            let text =
+                format!("a second run, which this one is compared with, ended early: {}", problem.text);
+            own_state.lock().run().check_warnings.push((text, WarningKind::of(&"second run")));
         }
         if let Some(shortage) = run.state.finish().shortage {
             own_state.lock().run().shortage.get_or_insert(shortage);
@@ -406,7 +412,11 @@ impl SingleRun<'_> {
         warnings: &mut Warnings,
     ) -> Recovery {
         let has_checks_left = self.system().deployment().is_some() && !fails_by_silence(summary);
-        if !self.is_complete(run) || (summary.verdict == Verdict::Fail && !has_checks_left) {
+        if !self.is_complete(run) {
+            return Recovery::default();
+        }
+        if summary.verdict == Verdict::Fail && !has_checks_left {
+            self.excuse_refused_read(sim, run);
             return Recovery::default();
         }
 
@@ -420,6 +430,35 @@ impl SingleRun<'_> {
         warnings.append(&mut run.state.lock().run().check_warnings);
         warnings.extend(recovery.warning.take());
         recovery
+    }
+
+    /// Leaves the verdict open if the request of a check was refused, and no fault is to blame for that.
+    fn excuse_refused_read(&self, sim: &Simulation<'_>, run: &Simulated) {
+        let Some(examiner) = &run.state.examiner else { return };
+        let Some(refused) = examiner.find_refused_read(sim.history()) else { return };
+        if !sim.faults().is_empty() || run.has_deviations {
+            let scenario = self.to_scenario_without_faults(list_faults(sim, run.planned_count).faults);
+            let is_refused_anyway = self.run_beside(&scenario, &run.state, &|examiner, _, cluster| {
+                examiner.find_refused_read(&cluster.history()).is_some()
+            });
+            if is_refused_anyway != Some(true) {
+                return;
+            }
+        }
+        let RefusedRead { node, text } = refused;
+        run.state.lock().run().violations.add_sentence(node, sim.now(), ViolationKind::UndecidedCheck, text);
+    }
+
+    /// Returns the scenario with the requests of this run and these faults written out.
+    pub(super) fn to_plain_scenario(&self, faults: Vec<Fault>) -> Scenario {
+        let resolved = self.protocol.resolve(self.scenario).unwrap_or_else(|| self.scenario.clone());
+        Scenario { faults, nemesis: None, ..resolved }
+    }
+
+    /// Returns the scenario with the requests of this run. Of its faults, only the joins of nodes stay.
+    pub(super) fn to_scenario_without_faults(&self, mut faults: Vec<Fault>) -> Scenario {
+        faults.retain(|fault| matches!(fault.fault, FaultKind::Join(_)));
+        Scenario { deviations: Vec::new(), ..self.to_plain_scenario(faults) }
     }
 
     /// Gives a system more time if its final reads are wrong, unless the user has chosen that time.

@@ -60,7 +60,7 @@ const OTHERS: [&str; 19] = [
          "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "strict_disk": true, "separate_changes": true,
              "checks": ["sums"], "vary": { "SYNC": [0, 1] },
                      "settings": { "SYNC": 1 }, "final_requests": [], "load_arguments": [0, 1], "failure": "",
-                     "served": [], "limits": { "settle": "1s" } },
+                     "served": [], "covered": { "sums": [] }, "limits": { "settle": "1s" } },
          "anchors": [{ "fault": "1s", "task": "add", "repetition": 1, "step": "db begins a sync", "number": 1, "node": "n0", "delay": "1ns" }],
          "faults": [{ "at": "1s", "fault": { "action": { "name": "compact", "nodes": ["n0"] } } },
                     { "at": "1s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "both" } } },

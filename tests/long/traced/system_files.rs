@@ -6,6 +6,7 @@ use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 mod checks;
 mod connections;
 mod errors;
+mod evidence;
 mod faults;
 mod folders;
 mod http;

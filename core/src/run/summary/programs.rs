@@ -36,6 +36,8 @@ pub struct ProgramIncidents {
     pub passed_checks: Vec<&'static str>,
     /// The types of the requests of a system file's load that have succeeded.
     pub served_types: Vec<String>,
+    /// For each check of writes that has failed and has no `of`, the types of the writes that it has covered.
+    pub covered_writes: BTreeMap<String, Vec<String>>,
     /// The node of each exit that a fault has excused, with words for that fault, such as "a full disk".
     pub excused_exits: Vec<(NodeId, &'static str)>,
     /// The start and the real end of each stop that lasted longer than its fault, because a server did not

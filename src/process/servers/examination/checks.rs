@@ -24,7 +24,7 @@ use crate::process::servers::identity::{list_data_words, to_identity};
 use crate::process::servers::scripts::advise_on_shell_status;
 use crate::process::servers::survivors::MAX_WAIT_BESIDE_FROZEN;
 use crate::process::servers::tasks::TaskEnd;
-use crate::process::violations::ViolationKind;
+use crate::process::violations::{ViolationKind, is_caused_by_node};
 use crate::process::virtual_time::checks::{CheckFailure, Outlook, TimedFailure};
 use crate::process::virtual_time::patience::stretch_pause;
 use crate::workload::{Entry, Outcome, Phase, Problem};
@@ -107,11 +107,48 @@ impl Examiner<'_, '_> {
         results.passed.sort_by_key(|passed| self.deployment.checks.get_index_of(passed.name));
         for passed in results.passed {
             self.record_pass(passed.name, passed.doubt);
+            self.warn_of_omitted_writes(passed.name, passed.check);
         }
-        for failing in results.failing {
+        for mut failing in results.failing {
+            self.record_coverage(failing.name, failing.check, &failing.timed.failure.cited);
+            self.compare_with_run_without_faults(&mut failing);
             self.record_failure(failing);
         }
         outcome
+    }
+
+    pub(super) fn find_failure_of(&mut self, name: &str) -> Option<CheckFailure> {
+        let mut results = Results::default();
+        self.run_until_decided(&mut results).ok()?;
+        Some(results.failing.into_iter().find(|failing| failing.name == name)?.timed.failure)
+    }
+
+    /// Keeps the faults from being blamed for a listing that is wrong without them, too.
+    /// A shrunk run needs no comparison, because it comes from one that has had it.
+    fn compare_with_run_without_faults(&self, failing: &mut FailingCheck) {
+        let failure = &mut failing.timed.failure;
+        if !self.run.has_faults()
+            || !failing.check.demand.is_about_writes()
+            || !is_caused_by_node(&failure.problem)
+            || self.servers().checks.is_load_shrunk
+        {
+            return;
+        }
+        let Some(other) = self.run.find_failure_without_faults(failing.name) else { return };
+
+        // What more time cannot change, such as a record that is there twice, is not explained by a listing
+        // that lacks records, nor the other way round.
+        if other.outlook != failure.outlook {
+            return;
+        }
+        if !is_caused_by_node(&other.problem) {
+            *failure = other;
+            failing.first_sentence = failure.problem.text.clone();
+        } else if other.identity == failure.identity {
+            let name = printable(failing.name);
+            let text = format!("the check {name} also fails without the faults: {}", other.problem.text);
+            self.servers().site.run.check_warnings.push((text, WarningKind::of(&("needs no fault", name))));
+        }
     }
 
     pub(super) fn list_passing_checks(&mut self, start: Time) -> Result<Vec<String>, Stopped> {

@@ -10,14 +10,16 @@ use super::survivors::StuckClient;
 use super::{Examiner, Stopped};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::{format_span, format_time};
+use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::deployment::http::HttpRequest;
 use crate::process::Body;
 use crate::process::line::shorten_line;
+use crate::process::servers::http_errors::describe_http_error;
 use crate::process::servers::readiness::{await_unless_ready, describe_unready, require_ready_again};
 use crate::process::servers::recovery::{
     Answers, Attempt, Baseline, Doubt, DownServer, Ending, FaultyTime, Reply, RequestType, Severity, Symptom,
-    judge,
+    find_rejection, judge,
 };
 use crate::process::servers::survivors::MAX_WAIT_BESIDE_FROZEN;
 use crate::process::system::ClientKind;
@@ -70,6 +72,8 @@ impl Examiner<'_, '_> {
             stuck_clients: Vec::new(),
             must_clients_recover: self.deployment.clients.must_recover,
             has_lasting_faults: self.has_lasting_faults(),
+            is_load_shrunk: self.servers().checks.is_load_shrunk,
+            templates: self.deployment.clients.list_kinds(),
         };
         let mut probed = Probed { ending, control: None, stuck_clients: Vec::new() };
 
@@ -264,6 +268,7 @@ impl Examiner<'_, '_> {
                 Symptom::SilentNode(index) | Symptom::UnservedType(index) | Symptom::Unproven(index) => {
                     doubt.nodes.iter().all(|node| probed.ending.answers.types[index].is_serving(*node))
                 }
+                Symptom::NeverServed(_) => false,
                 Symptom::DownServer | Symptom::StuckClient(_) => true,
             };
             if doubts.iter().all(is_serving) {
@@ -383,6 +388,7 @@ impl Examiner<'_, '_> {
             Symptom::SilentNode(index) | Symptom::UnservedType(index) | Symptom::Unproven(index) => {
                 self.describe_unserved(&doubt, &answers.types[index], answers.nodes.len())
             }
+            Symptom::NeverServed(index) => self.describe_never_served(&doubt, &answers.types[index]),
             Symptom::StuckClient(number) => {
                 let Some(client) = probed.stuck_clients.iter().find(|client| client.number == number) else {
                     return;
@@ -430,6 +436,25 @@ impl Examiner<'_, '_> {
         }
     }
 
+    fn describe_never_served(&self, doubt: &Doubt, requests: &RequestType) -> CheckFailure {
+        let name = shorten_line(requests.name.as_bytes());
+        let first = &requests.attempts[0];
+        let words = match find_rejection(&self.cluster.history()[first.position]) {
+            Some(error) if first.status.is_some() => {
+                describe_http_error(self.deployment, &first.request, error)
+            }
+            Some(_) | None => first.words.clone(),
+        };
+        let text = format!("no `{name}` succeeded, so the run has not tested it. The first {words}");
+        CheckFailure {
+            problem: Problem::new(ViolationKind::UnservedType, printable(&text)),
+            identity: format!("no {name} succeeded"),
+            cited: vec![first.position],
+            nodes: doubt.nodes.clone(),
+            outlook: Outlook::Final,
+        }
+    }
+
     fn describe_unserved(&self, doubt: &Doubt, requests: &RequestType, node_count: usize) -> CheckFailure {
         let name = shorten_line(requests.name.as_bytes());
         let names = abbreviate_nodes(&doubt.nodes);
@@ -453,6 +478,12 @@ impl Examiner<'_, '_> {
             Symptom::SilentNode(_) => {
                 (String::new(), format!("in the end, {names} answered no request: {outcome}{advice}"))
             }
+            Symptom::UnservedType(_) if doubt.severity == Severity::Unknown => (
+                format!("no answer to {name}"),
+                format!(
+                    "in the end, {names} answered other requests, but no `{name}`, even without faults: {outcome}{advice}"
+                ),
+            ),
             Symptom::UnservedType(_) if last.reply.is_decline() => (
                 format!("no answer to {name}"),
                 format!(
@@ -469,7 +500,10 @@ impl Examiner<'_, '_> {
                 format!("no answer to {name}"),
                 format!("in the end, {names} answered other requests, but no `{name}`: {outcome}{advice}"),
             ),
-            Symptom::Unproven(_) | Symptom::DownServer | Symptom::StuckClient(_) => (
+            Symptom::Unproven(_)
+            | Symptom::NeverServed(_)
+            | Symptom::DownServer
+            | Symptom::StuckClient(_) => (
                 format!("{name} is unproven"),
                 format!(
                     "not checked: whether `{name}` works again on {names}: {outcome}, but repeated requests can end so without faults, too"

@@ -6,8 +6,9 @@ use super::series::Series;
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::deployment::http::{HttpError, HttpRequest, is_refusal, to_one_line};
+use crate::deployment::http::{HttpError, HttpRequest, is_refusal, is_write, to_one_line};
 use crate::deployment::templates::find_generated_id;
+use crate::node::Rejection;
 use crate::process::Body;
 use crate::process::line::{shorten_line, type_tag};
 use crate::workload::{Entry, Outcome, Phase, Reason};
@@ -58,6 +59,8 @@ pub(crate) struct Attempt {
     pub(crate) sent: Time,
     pub(crate) ended: Time,
     pub(crate) reply: Reply,
+    /// The HTTP status of a response that is no success.
+    pub(crate) status: Option<u16>,
     /// How it has failed, in words such as "timed out".
     pub(crate) words: String,
 }
@@ -94,12 +97,11 @@ pub(crate) struct FaultyTime {
 
 impl Reply {
     pub(crate) fn of(entry: &Entry<Body, Body>) -> Reply {
-        let error = match &entry.outcome {
-            Outcome::Ok(_) => return Reply::Served,
-            Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => error,
-            Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => return Reply::TimedOut,
-        };
-        let status = HttpError::of(&entry.request.text, error).and_then(|error| error.status());
+        if matches!(entry.outcome, Outcome::Ok(_)) {
+            return Reply::Served;
+        }
+        let Some(error) = find_rejection(entry) else { return Reply::TimedOut };
+        let status = find_status(entry);
         if matches!(status, Some(404 | 410)) {
             // A DELETE of what an earlier one has removed can get no other answer.
             let request = HttpRequest::from_json(&entry.request.text);
@@ -121,6 +123,17 @@ impl Reply {
     pub(crate) fn is_decline(self) -> bool {
         matches!(self, Reply::Refused | Reply::Denied | Reply::NotFound)
     }
+}
+
+pub(crate) fn find_rejection(entry: &Entry<Body, Body>) -> Option<&Rejection> {
+    match &entry.outcome {
+        Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => Some(error),
+        Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
+    }
+}
+
+fn find_status(entry: &Entry<Body, Body>) -> Option<u16> {
+    HttpError::of(&entry.request.text, find_rejection(entry)?)?.status()
 }
 
 /// Says how a request has failed, in words such as "timed out".
@@ -156,6 +169,7 @@ impl Attempt {
             sent: entry.invoked.at,
             ended: entry.completed.at,
             reply,
+            status: find_status(entry),
             words: if reply == Reply::Served { String::new() } else { describe_failure(entry) },
         }
     }
@@ -166,6 +180,10 @@ impl Attempt {
 
     pub(crate) fn is_served(&self) -> bool {
         self.reply == Reply::Served
+    }
+
+    pub(super) fn is_server_error(&self) -> bool {
+        self.status.is_some_and(|status| status >= 500)
     }
 
     pub(super) fn has_waited(&self) -> bool {
@@ -276,10 +294,10 @@ impl RequestType {
 
     /// Returns the request for a round of probes that begins with this node.
     ///
-    /// If a duplicate may be rejected, requests that have never succeeded come first.
+    /// If a duplicate may be rejected, or none has succeeded, the latest that have not succeeded come first.
     pub(crate) fn choose_request(&self, node: NodeId, round: usize) -> Body {
         let mut candidates = Vec::new();
-        if !self.is_repeatable {
+        if !self.is_repeatable || self.served.is_empty() {
             let served = IndexSet::from_iter(self.served.iter().map(|(_, content)| *content));
             let load = self.attempts.iter().rev().filter(|attempt| attempt.origin == Origin::Load);
             let unserved = load.filter(|attempt| !served.contains(&attempt.content));
@@ -379,6 +397,30 @@ impl Answers {
             None => self.types.iter().all(|any| any.last_reply_of(*node).is_none()),
         };
         self.nodes.iter().copied().filter(|node| is_unproven(node) || self.may_be_dead(*node)).collect()
+    }
+
+    /// Returns whether the load has had requests of a type declined for which neither a fault nor the lack of
+    /// an earlier write is to blame.
+    pub(super) fn has_unprovoked_refusals(&self, requests: &RequestType) -> bool {
+        let to_request = |attempt: &Attempt| HttpRequest::from_json(&attempt.request.text);
+        let may_lack_key = |attempt: &Attempt| {
+            let Some(request) = to_request(attempt) else { return false };
+            let all = self.types.iter().flat_map(|other| &other.attempts);
+            let earlier = all.filter(|other| other.is_served() && other.ended <= attempt.sent);
+            let mut earlier = earlier.filter_map(to_request);
+            request.key.is_some()
+                && !is_write(&request.method)
+                && !earlier
+                    .any(|other| other.key == request.key && other.steps().any(|step| is_write(&step.method)))
+        };
+        let is_unprovoked = |attempt: &&Attempt| {
+            attempt.origin == Origin::Load
+                && self.faults.is_none_or(|faults| attempt.ended < faults.start)
+                && !may_lack_key(attempt)
+        };
+        // With faults, the requests that could have succeeded may be those that came later.
+        let needed = if self.faults.is_some() { MIN_SERIES } else { 1 };
+        requests.attempts.iter().filter(is_unprovoked).nth(needed - 1).is_some()
     }
 
     /// Returns the number of requests by which the state may differ from that of a run without faults.

@@ -18,7 +18,7 @@ pub(super) enum Habit {
     Varies(Reply),
     /// It serves new requests, and gives this reply to one that it has got before.
     RejectsRepeats(Reply),
-    /// It serves it at first, and then no longer answers.
+    /// It serves it at first, and then no longer answers, or only with the status 5xx.
     Stops,
 }
 
@@ -97,8 +97,9 @@ fn find_habit(requests: &RequestType, attempts: &[&Attempt]) -> Option<Habit> {
         return Some(Habit::RejectsRepeats(last.reply));
     }
 
-    let has_come_back = !attempts[first_success..last_success].iter().all(|attempt| attempt.is_served());
-    let varies = last.reply.is_decline() || has_served_probe || has_come_back;
+    let has_come_back =
+        attempts[first_success..last_success].iter().any(|attempt| attempt.reply == last.reply);
+    let varies = last.reply.is_decline() || (!last.is_server_error() && (has_served_probe || has_come_back));
     Some(if varies { Habit::Varies(last.reply) } else { Habit::Stops })
 }
 

@@ -1,7 +1,8 @@
 //! The rule of recovery, on histories that are written as one text for each node.
 //!
-//! A letter is a reply: `s`erved, `r`efused, `d`enied, `n`ot found, `f`ailed, `t`imed out. A bar is the time
-//! of the faults. Capitals are probes, which repeat the request that the node has last served.
+//! A letter is a reply: `s`erved, `r`efused, `d`enied, `n`ot found, `f`ailed, `t`imed out, and the statuses
+//! 500 (`e`rror) and 503 (`u`navailable). A bar is the time of the faults. Capitals are probes, which repeat
+//! the request that the node has last served.
 
 use super::*;
 use crate::base::time::{Span, Time};
@@ -32,7 +33,7 @@ fn list_attempts(name: &str, load: Load, nodes: &[&str]) -> Vec<Attempt> {
                 'r' => Reply::Refused,
                 'd' => Reply::Denied,
                 'n' => Reply::NotFound,
-                'f' => Reply::Failed,
+                'f' | 'e' | 'u' => Reply::Failed,
                 't' => Reply::TimedOut,
                 _ => {
                     second = 200;
@@ -57,6 +58,11 @@ fn list_attempts(name: &str, load: Load, nodes: &[&str]) -> Vec<Attempt> {
                 sent: at(second),
                 ended: at(second),
                 reply,
+                status: match letter.to_ascii_lowercase() {
+                    'e' => Some(500),
+                    'u' => Some(503),
+                    _ => None,
+                },
                 words: String::new(),
             });
         }
@@ -80,6 +86,8 @@ fn to_ending(answers: Answers) -> Ending {
         stuck_clients: Vec::new(),
         must_clients_recover: false,
         has_lasting_faults: false,
+        is_load_shrunk: false,
+        templates: Vec::new(),
     }
 }
 
@@ -177,7 +185,28 @@ fn a_type_that_stops_without_faults_fails_only_if_another_node_goes_on() {
     for (run, severity) in [(&["ssttT"][..], Severity::Unknown), (&["ssttT", "ssssS"], Severity::Failure)] {
         assert_eq!(compare(Load::Same, run, run), Some(severity));
     }
-    assert_eq!(compare(Load::Same, &["ffF"], &["ffF"]), None);
+}
+
+#[test]
+fn a_run_without_faults_excuses_no_lasting_server_error_or_hang() {
+    for run in [&["srseeE"][..], &["seseeE"], &["sssSE"], &["srsttT"], &["ssSS", "eeE"]] {
+        assert_eq!(compare(Load::Same, run, run), Some(Severity::Unknown), "{run:?}");
+    }
+    let standby = ["ssSS", "uuU"];
+    assert_eq!(compare(Load::Same, &standby, &standby), None);
+}
+
+#[test]
+fn a_type_that_never_succeeds_leaves_the_verdict_open() {
+    let find = |ending: Ending| find_worst(&ending, &Baseline::of_run(&ending.answers));
+    let own = |run| to_ending(to_answers(Load::Same, &[run]));
+    let template = |run| Ending { templates: vec!["write".to_owned()], ..own(run) };
+    for ending in [own("ffF"), own("tT"), template("rR"), template("nnn|nN")] {
+        assert_eq!(find(ending), Some(Severity::Unknown));
+    }
+    for ending in [own("rrR"), template("r|rrR"), Ending { is_load_shrunk: true, ..template("eE") }] {
+        assert_eq!(find(ending), None);
+    }
 }
 
 #[test]

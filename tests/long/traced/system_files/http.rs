@@ -135,8 +135,9 @@ fn once_in_finds_lost_repeated_and_refused_writes_and_nothing_else() {
         ("POST /store-502/store-200 $ID", 1, "id00000 is 2 times in `GET /`"),
         ("POST /store-502 $ID", 1, "id00000 is 2 times in `GET /`"),
         ("POST /store-400 $ID", 1, "id00000 was refused, but is in `GET /`"),
-        ("POST /store-drop/400 $ID", 0, "checks passed kept"),
-        ("POST /502/400 $ID", 0, "checks passed kept"),
+        // The check has no objection, or the run would fail.
+        ("POST /store-drop/400 $ID", 2, "so the run has not tested it"),
+        ("POST /502/400 $ID", 2, "so the run has not tested it"),
         ("POST /store-200 $ID has the link /orders/$ID", 0, "checks passed kept"),
         ("POST /200 stores no id", 0, "checks passed kept"),
     ] {
@@ -149,9 +150,9 @@ fn once_in_finds_lost_repeated_and_refused_writes_and_nothing_else() {
 #[test]
 fn a_conflict_behind_a_proxy_may_answer_a_duplicate() {
     let rest = "talk_to = 'web'\nretries = 1\nsend = ['POST /store-409 $ID', 'POST /store-200 $ID']";
-    for (roles, code) in [("", 1), ("[roles.app]\nrun = './server'", 0)] {
+    for (roles, code, words) in [("", 1, "kept"), ("[roles.app]\nrun = './server'", 2, "has not tested it")] {
         let Some(output) = test(&format!("{rest}\n{roles}\n{ONCE}")) else { return };
-        assert_says(&output, code, &["kept"]);
+        assert_says(&output, code, &[words]);
     }
 }
 

@@ -63,7 +63,11 @@ fn a_session_that_a_restart_forgets_causes_no_false_loss() {
         let Some(workspace) = notes(&format!("{login}{EVERYTHING}")) else { return };
         let output = with_kill(&workspace, "run --log-stderr", "700ms", mode);
         assert_says(&output, 0, &["notes · users · settings"]);
-        assert!(!output.stdout.contains("warning"), "{output:?}");
+        assert_eq!(
+            output.stdout.matches("warning").count(),
+            output.in_one_line().matches("leaves out").count(),
+            "{output:?}"
+        );
         // One session for the load before the restart, one after it, and one for the checks.
         assert_eq!(output.stderr.matches("new session").count(), 3, "{output:?}");
     }
@@ -279,7 +283,8 @@ fn a_delete_before_a_refused_write_may_leave_its_key_empty() {
         [checks]
         settings.latest_in = "GET /settings/$KEY""#;
     let Some(workspace) = notes(rest) else { return };
-    assert_says(&test(&workspace, ""), 0, &["checks passed settings"]);
+    // The check has no objection, or the run would fail.
+    assert_says(&test(&workspace, ""), 2, &["PUT /refused` succeeded, so the run has not tested it"]);
 }
 
 #[test]
