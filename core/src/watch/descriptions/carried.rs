@@ -73,10 +73,11 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
 }
 
 /// Replaces the `Debug` texts in a state, such as that of an `Opaque`, with JSON of the same structure.
+/// Tuples become objects.
 pub(crate) fn expand_debug_texts(state: Json) -> Json {
     match state {
         Json::String(text) if text.ends_with(['}', ')', ']']) => parse_debug(&text, 0),
-        Json::Array(items) => items.into_iter().map(expand_debug_texts).collect(),
+        Json::Array(items) => to_list_or_tuple(items.into_iter().map(expand_debug_texts).collect()),
         Json::Object(fields) => {
             // An `Opaque` is a variant with this one field.
             if fields.len() == 1
@@ -107,8 +108,19 @@ fn parse_debug(text: &str, depth: usize) -> Json {
         // An empty map looks like an empty set.
         ('{', _, []) => Json::Null,
         ('(', _, [content]) => parse(content),
-        (_, _, items) => items.iter().map(|item| parse(item)).collect(),
+        (_, _, items) => to_list_or_tuple(items.iter().map(|item| parse(item)).collect()),
     }
+}
+
+/// Names the items of a tuple `#0`, `#1` and so on. It is known by a number beside a list, as in `(term, log)`.
+fn to_list_or_tuple(items: Vec<Json>) -> Json {
+    let is_tuple = items.len() <= MAX_LIST_ITEMS
+        && items.iter().any(Json::is_number)
+        && items.iter().any(Json::is_array);
+    if !is_tuple {
+        return Json::Array(items);
+    }
+    items.into_iter().enumerate().map(|(index, item)| (format!("#{index}"), item)).collect()
 }
 
 /// Splits `key: value` at the first colon that is not inside of the key.

@@ -189,12 +189,6 @@ impl<'a> Analysis<'a> {
         analysis.fatal_line = find_fatal_line(&analysis);
         let landmarks = analysis.arrivals.iter().chain(&analysis.fatal_line).copied().collect();
         analysis.repeats = find_repeats(&analysis, &landmarks);
-        analysis.steps = Steps::new(&analysis);
-        analysis.causes = rank_causes(&analysis, &analysis.steps);
-        // The repeat that has caused something needs a row of its own.
-        let messages =
-            analysis.causes.iter().filter(|cause| matches!(entries[**cause].event, Event::Message(..)));
-        analysis.repeats.split_at(messages.copied());
         for (position, Entry { event, .. }) in entries.iter().enumerate() {
             analysis.total.add(event, 1);
             let receiver = match *event {
@@ -210,6 +204,13 @@ impl<'a> Analysis<'a> {
                 analysis.holders.entry(receiver).or_insert(position);
             }
         }
+
+        analysis.steps = Steps::new(&analysis);
+        analysis.causes = rank_causes(&analysis, &analysis.steps);
+        // The repeat that has caused something needs a row of its own.
+        let messages =
+            analysis.causes.iter().filter(|cause| matches!(entries[**cause].event, Event::Message(..)));
+        analysis.repeats.split_at(messages.copied());
         analysis
     }
 

@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::analysis::{Analysis, Role};
+use super::contrast::FEW;
 use super::steps::{Influence, Step, Steps};
 use super::timeline::{Event, Note};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -123,6 +124,8 @@ fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     let arrivals = analysis.arrivals.iter().filter_map(|arrival| steps.find_by_input(*arrival));
     starts.extend(arrivals.map(|step| (step, EARLIER)));
 
+    starts.extend(list_replies(analysis, steps).into_iter().map(|step| (step, EARLIER)));
+
     // The damage of a setback may show much later, when its node has taken many other steps.
     for (index, step) in steps.list.iter().enumerate() {
         let changes = step.input.iter().flat_map(|input| &entries[*input].changes);
@@ -132,11 +135,12 @@ fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     }
 
     // The failure may be in the last state of any node: there are two leaders, or a sender has given up.
-    let has_wrong_answer =
-        focus.offending.is_some() && focus.values.is_empty() && analysis.first_unanswered().is_none();
+    let is_about_a_moment = focus.offending.is_some_and(|offending| !focus.cited[offending].is_final)
+        && focus.values.is_empty()
+        && analysis.first_unanswered().is_none();
     let concerned = &focus.nodes[..focus.nodes.len().min(2)];
     for node in IndexSet::from_iter(concerned.iter().chain(cluster)) {
-        let mut distance = if has_wrong_answer { 2 * EARLIER } else { 0 };
+        let mut distance = if is_about_a_moment { 2 * EARLIER } else { 0 };
         if !concerned.contains(node) {
             distance += weigh(cluster.len() - 1);
         }
@@ -144,6 +148,28 @@ fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
         starts.extend(latest.into_iter().map(|(step, length)| (step, distance + length)));
     }
     starts
+}
+
+/// Returns the steps that get the replies of the node which lacks a value: those to its last copies, and to
+/// the first messages that come without it. Such a reply is usually why nobody sends the value again.
+fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
+    if analysis.values.is_empty() {
+        return Vec::new();
+    }
+    let mut to_copies = Vec::new();
+    let mut to_others = Vec::new();
+    for step in steps.list.iter().filter(|step| analysis.focus.nodes.first() == Some(&step.node)) {
+        let Some(input) = step.input else { continue };
+        let sender = analysis.entries[input].event.actor();
+        let receivers = step.effects.iter().filter_map(|effect| steps.find_by_input(*effect));
+        let replies = receivers.filter(|reply| Some(steps.list[*reply].node) == sender);
+        if analysis.has_mention(input) {
+            to_copies.extend(replies);
+        } else if analysis.withholds_value(input) {
+            to_others.extend(replies);
+        }
+    }
+    to_copies.into_iter().rev().take(FEW).chain(to_others.into_iter().take(FEW)).collect()
 }
 
 /// Returns whether the chain of messages to a step begins with a request that does not matter.

@@ -194,6 +194,7 @@ mod tests {
             "term 5 → 7, vote 1 → none"
         );
         assert_eq!(describe(json!([1, 2]), json!([1])), "state loses 2");
+        assert_eq!(describe(json!([1, 2, []]), json!([2, 1, [7]])), "#0 1 → 2, #1 2 → 1, #2 gains 7");
         assert_eq!(describe(json!({ "log": [] }), json!({ "log": ["x".repeat(50)] })), "log gains 1 item");
     }
 

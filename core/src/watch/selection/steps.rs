@@ -5,6 +5,7 @@
 //! too late. This module knows no protocol, and not what the failure is.
 
 use super::analysis::Analysis;
+use super::contrast::FEW;
 use super::labels::Content;
 use super::repeats::Series;
 use super::timeline::{Event, Fate, Life, Note, Outcome};
@@ -128,14 +129,24 @@ impl Steps {
         let mut kinds = Vec::with_capacity(self.list.len());
         let mut counts: IndexMap<u64, usize> = IndexMap::default();
         let mut previous_kinds = IndexMap::default();
+        let mut copy_counts: IndexMap<_, usize> = IndexMap::default();
         for (index, step) in self.list.iter_mut().enumerate() {
             let input_kind = step.input.map_or(0, |input| find_input_kind(analysis, input));
             let sender = step.input.and_then(|input| analysis.entries[input].event.actor());
-            let kind = hash_of(&(input_kind, step.influence, find_outcome_kind(analysis, step)));
+            let outcome_kind = find_outcome_kind(analysis, step);
+            let kind = hash_of(&(input_kind, step.influence, outcome_kind));
             let is_as_before = previous_kinds.insert((step.node, sender, input_kind), kind) == Some(kind);
             let has_news = match step.input.map(|input| (input, &analysis.entries[input].event)) {
                 Some((input, Event::Message(..))) if is_of_transport(analysis, input) => false,
-                Some((input, Event::Message(..))) => series.contains_key(&input) || !is_as_before,
+                Some((input, Event::Message(..))) => {
+                    // A heartbeat that has often had the same outcome is no news, however late it is.
+                    let copy = (step.node, sender, analysis.texts.at(input).hash, outcome_kind);
+                    let count = copy_counts.entry(copy).or_default();
+                    *count += 1;
+                    let is_stale =
+                        *count > FEW && is_out_of_turn(analysis, input) && !analysis.has_mention(input);
+                    !is_stale && (series.contains_key(&input) || !is_as_before)
+                }
                 Some((_, Event::Arrives { .. })) => !only_answers(analysis, step),
                 None | Some((_, Event::Note(_, Note::Timer))) => {
                     step.effects.iter().any(|effect| series.contains_key(effect))
@@ -221,6 +232,10 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
     steps
 }
 
+fn is_out_of_turn(analysis: &Analysis<'_>, message: usize) -> bool {
+    analysis.is_late(message) || analysis.overtaken.contains(&message)
+}
+
 fn has_changes(analysis: &Analysis<'_>, step: &Step) -> bool {
     step.input.is_some_and(|input| !analysis.entries[input].changes.is_empty())
 }
@@ -251,8 +266,8 @@ fn is_of_transport(analysis: &Analysis<'_>, position: usize) -> bool {
 fn find_input_kind(analysis: &Analysis<'_>, position: usize) -> u64 {
     match analysis.entries[position].event {
         Event::Message(_, fate) => {
-            let is_out_of_turn = analysis.is_late(position) || analysis.overtaken.contains(&position);
-            let way = (fate == Fate::Delivered, is_out_of_turn, analysis.has_mention(position));
+            let way =
+                (fate == Fate::Delivered, is_out_of_turn(analysis, position), analysis.has_mention(position));
             hash_of(&(outline(analysis, position), way))
         }
         Event::Arrives { .. } => {
