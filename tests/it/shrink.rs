@@ -213,6 +213,12 @@ fn the_command_writes_a_smaller_scenario_that_fails_the_same_way() {
 }
 
 #[test]
+fn the_report_counts_no_values_of_the_run_before_shrinking() {
+    let output = Workspace::new().run(["shrink", "lossy-without-repair"]);
+    assert!(output.contains("to 1 request") && !output.contains("values are missing"), "{output:?}");
+}
+
+#[test]
 fn test_shrinks_the_first_failure_on_request() {
     let workspace = Workspace::new();
     let hopeless = ["--set", "protocol.gossip.anti_entropy=null", "--set", "protocol.gossip.fanout=1"];

@@ -67,7 +67,7 @@ impl Point {
 /// The time at which the failure became inevitable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PointOfNoReturn {
-    /// From the start: the run fails with every seed.
+    /// From the start: the run fails with more than three quarters of all seeds.
     FromTheStart,
     /// At one instant. The two points are consecutive instants: reruns reseeded at the first often pass, and
     /// at the second rarely.
@@ -200,17 +200,18 @@ fn search(
     let mut indices: Vec<usize> = std::iter::once(0).chain(grid_indices).collect();
     indices.retain(|index| *index < instant_count);
     indices.dedup();
+    // If few runs pass although every random decision is replaced, any step of the curve would be noise.
+    let fails_anyway = |start: Point| 4 * u64::from(start.same) > 3 * u64::from(samples) || samples == 0;
     let mut points = Vec::new();
     for index in indices {
         points.push(measure_at(index)?);
-        // If all runs fail although every random decision is replaced, later instants need no test.
-        if points[0].1.same == samples {
+        if fails_anyway(points[0].1) {
             break;
         }
     }
     points.push(last_point);
     let total_rise = samples - points[0].1.same;
-    let decided = if total_rise == 0 {
+    let decided = if fails_anyway(points[0].1) {
         PointOfNoReturn::FromTheStart
     } else {
         bisect_steepest_step(&mut points, total_rise, measure_at)?
@@ -299,6 +300,12 @@ mod tests {
         let curve = curve(|_| 100, 1);
         assert_eq!(curve.decided, PointOfNoReturn::FromTheStart);
         assert_eq!(curve.points.len(), 2, "the start decides, so no run begins later");
+    }
+
+    #[test]
+    fn a_few_lucky_runs_make_no_instant_decisive() {
+        let curve = curve(|from| if from == Time::ZERO { 92 } else { 100 }, 1);
+        assert!(curve.points[0].same < 40 && curve.decided == PointOfNoReturn::FromTheStart, "{curve:?}");
     }
 
     #[test]

@@ -78,6 +78,11 @@ impl WhyAnalysis {
                 "decided from the start: with all random draws replaced, {} runs still fail; the cause is in the operations, faults or settings",
                 format_ratio(&self.points[0])
             ),
+            PointOfNoReturn::At(low, high) if low.from == Time::ZERO => format!(
+                "decided by the random draws of the first instant: with all draws replaced, {} runs fail; with new draws only after it, {}",
+                format_ratio(low),
+                format_ratio(high)
+            ),
             PointOfNoReturn::At(low, high) => format!(
                 "decided at {}: with new random draws from this instant on, {} runs fail; with new draws only after it, {}",
                 format_micros(low.from),

@@ -267,19 +267,19 @@ impl Report<'_> {
     }
 
     /// Says which run the report is about: the first of many seeds, or what is left of a large run.
-    /// It also counts lost values.
+    /// It also counts the lost values of that run.
     fn describe_origin(&self, findings: &Findings<'_>) -> Vec<String> {
-        let (scenario, summary) = findings.shrunk_from.unwrap_or((self.scenario, self.summary));
-        let is_about_values = summary.problems.first().is_some_and(|problem| problem.value.is_some());
-        let seed = findings.seeds.map(|_| self.scenario.seed);
-        let losses =
-            synopsis(summary).losses.filter(|_| is_about_values).map(|losses| losses + " on some node");
-        let shrinking = findings.shrunk_from.map(|_| describe_shrinking(scenario, self.scenario));
+        let original = findings.shrunk_from.map_or(self.scenario, |(scenario, _)| scenario);
+        let seed = findings.seeds.map(|_| original.seed);
+        let is_about_values = self.summary.problems.first().is_some_and(|problem| problem.value.is_some());
+        let losses = if is_about_values { synopsis(self.summary).losses } else { None };
+        let losses = losses.map(|losses| losses + " on some node");
+        let shrinking = findings.shrunk_from.map(|_| describe_shrinking(original, self.scenario));
         let clauses = match (seed, losses, shrinking) {
             (Some(seed), None, None) => [Some(format!("the first is seed {seed}")), None],
-            (Some(seed), None, Some(shrinking)) => [Some(format!("seed {seed}, {shrinking}")), None],
-            (Some(seed), Some(losses), shrinking) => [Some(format!("in seed {seed}, {losses}")), shrinking],
-            (None, losses, shrinking) => [losses, shrinking],
+            (Some(seed), Some(losses), None) => [Some(format!("in seed {seed}, {losses}")), None],
+            (Some(seed), losses, Some(shrinking)) => [Some(format!("seed {seed}, {shrinking}")), losses],
+            (None, losses, shrinking) => [shrinking, losses],
         };
         clauses.into_iter().flatten().map(|clause| capitalized(&clause) + ".").collect()
     }
@@ -348,6 +348,10 @@ fn describe_shrinking(before: &Scenario, after: &Scenario) -> String {
             from.push(format_count(old_count as u64, noun));
             to.push(if new_count == 0 { format!("no {noun}") } else { format_count(new_count as u64, noun) });
         }
+    }
+    if before.seed != after.seed {
+        from.push(format!("seed {}", before.seed));
+        to.push(format!("seed {}", after.seed));
     }
     if from.is_empty() {
         return "no request, fault or node was removed".to_owned();

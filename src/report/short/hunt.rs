@@ -152,8 +152,10 @@ pub(crate) fn describe_warning(warning: &CountedWarning, tally: &Tally) -> Strin
 
 fn list_warnings(result: &HuntResult) -> Vec<Row> {
     let tally = &result.tally;
-    let mut rows =
-        Vec::from_iter(tally.warnings.iter().map(|warning| Row::warning(&describe_warning(warning, tally))));
+    let is_shrunk = |finding: &Finding| finding.is_minimal || finding.continue_command.is_some();
+    let prefix = if result.failures.iter().any(is_shrunk) { "before shrinking, " } else { "" };
+    let to_row = |warning| Row::warning(&format!("{prefix}{}", describe_warning(warning, tally)));
+    let mut rows = Vec::from_iter(tally.warnings.iter().map(to_row));
     if result.missing_shards > 0 {
         rows.push(Row::warning(&format!("this lacks {}", format_count(result.missing_shards, "shard"))));
     }
