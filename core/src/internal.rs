@@ -47,7 +47,7 @@ pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::hang::{Hang, StackDump, Wait};
 pub use crate::run::summary::programs::{
     Forwarding, LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
-    format_stderr_tail,
+    WrongWrites, format_stderr_tail, list_wrong_writes, set_wrong_writes,
 };
 pub use crate::run::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
@@ -57,12 +57,13 @@ pub use crate::run::summary::{list_nodes_without_clients, summarize_excusing};
 pub use crate::run::supervision::report::{StuckHandler, report_stuck_handlers_with, write_without_lock};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::variation::{
-    describe_untried_paths, describe_variation, list_needed_variation, list_untried_paths, rare_path_uses,
+    Alternatives, describe_untried_paths, describe_variation, list_alternatives, list_untried_paths,
+    rare_path_uses,
 };
 pub use crate::run::walks::{ChosenWalk, FailingWalk, Walks};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;
-pub use crate::scenario::file::ScenarioFile;
+pub use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::scenario::links::{Link, Links};
 pub use crate::scenario::names::{is_usable_name, with_node_names};
 pub use crate::scenario::needs::check_fault_needs;

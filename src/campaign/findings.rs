@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rumormill_core::internal::{AnchoredFault, FailingWalk, FaultEffect, fault_effects};
+use rumormill_core::internal::{AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects};
 
 use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
@@ -40,7 +40,7 @@ pub(crate) mod shrink;
 use comparison::Repetition;
 use drawable::Drawable;
 use failing_run::{FailingRun, ObservedRun};
-use save::save_failure_of_hunt;
+use save::{save_failure_of_hunt, to_found_run};
 use shrink::{ScenarioRun, SearchLimits};
 
 /// Maximum number of searches for one problem, and for all.
@@ -71,6 +71,7 @@ pub(crate) struct FailedRun {
     pub(super) scenario: Scenario,
     /// The anchors in the summary of the run.
     pub(super) anchors: Option<Vec<AnchoredFault>>,
+    pub(super) found: FoundRun,
     /// What the shrinker needs of the run. Without it, the run is repeated.
     pub(super) observed: Option<Arc<ObservedRun>>,
     /// The strategy of its seed, if it is the run of a hunt.
@@ -92,6 +93,7 @@ impl FailedRun {
             cause: Cause::of_failure(&scenario, summary),
             faults: list_effective_groups(&scenario, summary),
             count: 1,
+            found: to_found_run(&scenario, summary),
             scenario,
             anchors: summary.programs.anchors.clone(),
             observed: None,
@@ -112,10 +114,10 @@ impl FailedRun {
 
     pub(super) fn to_saved_finding(&self, subject: Subject, file: &Path) -> Finding {
         let rerun = run_command(subject.protocol, &self.scenario, &shell_word(&from_os(file.as_os_str())));
-        Finding { file: Some(file.to_owned()), ..self.to_finding(rerun) }
+        Finding { file: Some(file.to_owned()), ..self.to_finding(subject, rerun) }
     }
 
-    fn to_finding(&self, rerun: String) -> Finding {
+    fn to_finding(&self, subject: Subject, rerun: String) -> Finding {
         let Cause { identity, title, message, .. } = self.cause.clone();
         Finding {
             kind: title,
@@ -131,7 +133,7 @@ impl FailedRun {
             rerun,
             file: None,
             continue_command: None,
-            accept: self.scenario.system.as_ref().and(format_entry(&self.cause, &self.faults)),
+            accept: format_entry(subject, &self.cause, &self.faults),
         }
     }
 }
@@ -222,8 +224,14 @@ impl Examiner<'_> {
             if self.may_search(&run, &examined) {
                 run = self.prefer_kills(run);
             }
-            let mut finding = self.save_and_shrink(&run, &mut examined);
-            self.absorb_runs(&mut finding, &run, &mut runs);
+            let (mut finding, mut cause) = self.save_and_shrink(&run, &mut examined);
+            // One bug often hits several types of requests, of which a shrunk run has only one.
+            for writes in self.absorb_runs(&mut finding, &run, &mut runs) {
+                if cause.words.as_deref() == Some(writes.symptom) {
+                    cause.wrong_writes.insert(writes);
+                }
+            }
+            finding.accept = format_entry(self.sorter.subject, &cause, &finding.faults);
             examined.findings.push(finding);
         }
         examined.merge_explained_findings();
@@ -249,19 +257,20 @@ impl Examiner<'_> {
         run
     }
 
-    fn save_and_shrink(&self, run: &FailedRun, examined: &mut Examined) -> Finding {
+    /// Returns the finding of a run, and the cause in its smallest form.
+    fn save_and_shrink(&self, run: &FailedRun, examined: &mut Examined) -> (Finding, Cause) {
         let file = match save_failure_of_hunt(self.sorter.subject, run, self.folder) {
             Ok(file) => file.path,
             Err(failure) => {
                 examined.status = Err(failure);
-                return run.to_finding((self.format_repeat)(run));
+                return (run.to_finding(self.sorter.subject, (self.format_repeat)(run)), run.cause.clone());
             }
         };
         examined.files.push(file.clone());
 
         if self.may_search(run, examined) {
             match self.shrink(run, &file, examined) {
-                Ok(finding) => return finding,
+                Ok(shrunk) => return shrunk,
                 Err(_) if self.interrupt.is_set() => {}
                 Err(failure) => {
                     examined.notes.push(format!("{} was not shrunk: {}", file.display(), failure.text))
@@ -269,7 +278,7 @@ impl Examiner<'_> {
             }
         }
         examined.drawables.insert(file.clone(), Drawable::Unrecorded(Box::new(run.scenario.clone())));
-        run.to_saved_finding(self.sorter.subject, &file)
+        (run.to_saved_finding(self.sorter.subject, &file), run.cause.clone())
     }
 
     /// Looks for a shorter walk with the failure of a run, for at most half of the budget's time.
@@ -283,7 +292,12 @@ impl Examiner<'_> {
         Some(Scenario { max_events: run.scenario.max_events, ..shorter })
     }
 
-    fn shrink(&self, run: &FailedRun, file: &Path, examined: &mut Examined) -> Result<Finding, Failure> {
+    fn shrink(
+        &self,
+        run: &FailedRun,
+        file: &Path,
+        examined: &mut Examined,
+    ) -> Result<(Finding, Cause), Failure> {
         let path = file.with_extension("small.json");
         let subject = hide_known_failures(self.sorter);
         let started_at = now();
@@ -314,16 +328,16 @@ impl Examiner<'_> {
         examined
             .drawables
             .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
-        Ok(Finding {
-            accept: scenario.system.as_ref().and(format_entry(&cause, &faults)),
-            message: cause.message,
+        let finding = Finding {
+            message: cause.message.clone(),
             faults,
             needs: shrunk.needs.into_iter().chain(name_strict_disk(scenario)).collect(),
             is_minimal: shrunk.continue_command.is_none(),
             file: Some(path),
             continue_command: shrunk.continue_command,
-            ..run.to_finding(shrunk.rerun_command)
-        })
+            ..run.to_finding(subject, shrunk.rerun_command)
+        };
+        Ok((finding, cause))
     }
 }
 

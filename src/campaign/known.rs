@@ -4,7 +4,8 @@
 //! run are sorted in the same way, so it also finds what the known failure has hidden.
 
 use rumormill_core::internal::{
-    FaultCoverage, ProblemKind, WarningKind, add_warnings, fault_coverage, find_unmasked, synopsis,
+    FaultCoverage, ProblemKind, WarningKind, WrongWrites, add_warnings, fault_coverage, find_unmasked,
+    list_wrong_writes, synopsis,
 };
 
 use super::findings::save::with_identity;
@@ -88,8 +89,13 @@ impl Sorter {
         KnownTally::new(self.entries())
     }
 
-    /// Returns the entries that have the name and the text of a problem, with their positions.
-    fn list_entries(self, summary: &Summary, problem: &Problem) -> Vec<(usize, &'static KnownFailure)> {
+    /// Returns the entries that describe a part of a problem, or else all of it, with their positions.
+    fn list_entries(
+        self,
+        summary: &Summary,
+        problem: &Problem,
+        part: Option<&WrongWrites>,
+    ) -> Vec<(usize, &'static KnownFailure)> {
         let Some(file) = self.subject.system_file() else { return Vec::new() };
         if file.known.is_empty() || !is_failure(summary, problem) {
             return Vec::new();
@@ -104,19 +110,21 @@ impl Sorter {
             forms
                 .iter()
                 .flatten()
-                .any(|(summary, problem)| entries::is_described(file, entry, summary, problem))
+                .any(|(summary, problem)| entries::is_described(file, entry, summary, problem, part))
         };
         entries.filter(|(_, entry)| is_described(entry)).collect()
     }
 
-    /// Returns whether an entry may accept the first problem of a run. This takes no further run.
+    /// Returns whether entries may accept the first problem of a run. This takes no further run.
     pub(super) fn may_accept(self, summary: &Summary) -> bool {
         let Some(problem) = summary.problems.first() else { return false };
-        self.list_entries(summary, problem).iter().any(|(_, entry)| {
-            let has_fault = |fault| entry.to_groups().iter().any(|group| group.includes(fault));
-            entry.needs.is_none()
-                || summary.faults.iter().any(has_fault)
-                || (entry.needs_no_fault() && summary.faults.is_empty())
+        is_covered(summary, problem, |part| {
+            self.list_entries(summary, problem, part).iter().any(|(_, entry)| {
+                let has_fault = |fault| entry.to_groups().iter().any(|group| group.includes(fault));
+                entry.needs.is_none()
+                    || summary.faults.iter().any(has_fault)
+                    || (entry.needs_no_fault() && summary.faults.is_empty())
+            })
         })
     }
 
@@ -128,7 +136,10 @@ impl Sorter {
     /// Sorts the failures of a run. `to_explicit` returns its scenario with all requests and faults listed.
     pub(crate) fn sort(self, run: ScenarioRun, to_explicit: &dyn Fn(&Scenario) -> Scenario) -> SortedRun {
         let ScenarioRun { scenario, summary } = &run;
-        if summary.problems.iter().any(|problem| !self.list_entries(summary, problem).is_empty()) {
+        let has_entries = |problem| {
+            is_covered(summary, problem, |part| !self.list_entries(summary, problem, part).is_empty())
+        };
+        if summary.problems.iter().any(has_entries) {
             let runs = vec![ScenarioRun { scenario: to_explicit(scenario), summary: run.summary }];
             let sorting = Sorting {
                 sorter: self,
@@ -211,8 +222,12 @@ impl Sorting {
     fn remove_known(&mut self, index: usize) -> ScenarioRun {
         let run = self.runs[index].clone();
         let mut summary = run.summary.clone();
-        let mut positions = 0..;
-        summary.problems.retain(|_| positions.next().is_some_and(|position| self.is_new(&run, position)));
+        summary.problems.clear();
+        for (position, problem) in run.summary.problems.iter().enumerate() {
+            if !is_covered(&run.summary, problem, |part| !self.is_new(&run, position, part)) {
+                summary.problems.push(problem.clone());
+            }
+        }
 
         let is_shortened = summary.problems.len() < run.summary.problems.len();
         if is_shortened && !summary.problems.iter().any(|problem| is_failure(&summary, problem)) {
@@ -225,10 +240,11 @@ impl Sorting {
         ScenarioRun { scenario: run.scenario, summary }
     }
 
-    /// Returns whether the problem at this position stays with its run, and counts it if it is known.
-    fn is_new(&mut self, run: &ScenarioRun, position: usize) -> bool {
+    /// Returns whether the problem at this position, or a part of it, stays with its run.
+    /// Counts it if it is known.
+    fn is_new(&mut self, run: &ScenarioRun, position: usize, part: Option<&WrongWrites>) -> bool {
         let problem = &run.summary.problems[position];
-        let entries = self.sorter.list_entries(&run.summary, problem);
+        let entries = self.sorter.list_entries(&run.summary, problem, part);
         let needs_no_control = |entry: &KnownFailure| {
             entry.needs.is_none() || (entry.needs_no_fault() && run.scenario.faults.is_empty())
         };
@@ -236,7 +252,9 @@ impl Sorting {
             self.count(*index, run, position);
             return false;
         }
-        if entries.iter().any(|(_, entry)| entry.needs_no_fault()) && self.is_repeated(run, problem, &[]) {
+        if entries.iter().any(|(_, entry)| entry.needs_no_fault())
+            && self.is_repeated(run, problem, part, &[])
+        {
             return false;
         }
 
@@ -249,7 +267,7 @@ impl Sorting {
         else {
             return true;
         };
-        if self.is_repeated(run, problem, control.faults()) {
+        if self.is_repeated(run, problem, part, control.faults()) {
             return false;
         }
         match control {
@@ -266,10 +284,21 @@ impl Sorting {
     }
 
     /// Returns whether the run with these faults has the problem, too. It is then sorted as one of that run.
-    fn is_repeated(&mut self, run: &ScenarioRun, problem: &Problem, faults: &[Fault]) -> bool {
+    fn is_repeated(
+        &mut self,
+        run: &ScenarioRun,
+        problem: &Problem,
+        part: Option<&WrongWrites>,
+        faults: &[Fault],
+    ) -> bool {
         let control = self.run_control(faults);
-        control.problems.iter().any(|other| other.kind == problem.kind)
-            && control.programs.identity_of(&problem.kind) == run.summary.programs.identity_of(&problem.kind)
+        let is_same = match part {
+            Some(part) => list_wrong_writes(control, problem).contains(part),
+            None => {
+                control.programs.identity_of(&problem.kind) == run.summary.programs.identity_of(&problem.kind)
+            }
+        };
+        is_same && control.problems.iter().any(|other| other.kind == problem.kind)
     }
 
     /// Returns the summary of the run with these faults, which is made only once.
@@ -338,6 +367,17 @@ impl SortedRun {
             ..RunOutcome::new(&self.first.scenario, &self.first.summary)
         }
     }
+}
+
+/// Returns whether `covers` holds for a problem as a whole, or for each of its parts.
+/// The parts of a check's problem are its wrong writes, so that a known one hides no other.
+fn is_covered(
+    summary: &Summary,
+    problem: &Problem,
+    mut covers: impl FnMut(Option<&WrongWrites>) -> bool,
+) -> bool {
+    let parts = list_wrong_writes(summary, problem);
+    covers(None) || (!parts.is_empty() && parts.iter().all(|part| covers(Some(part))))
 }
 
 /// Returns each different failure of a run, with a scenario whose reports are about that one.

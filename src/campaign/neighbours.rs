@@ -1,16 +1,16 @@
 //! Searches the neighbourhood of a saved failure: the same requests and faults, with other timing and other
 //! random draws.
 //!
-//! The faults first go to [their steps](anchored). Then the search adds pauses, to find out how
-//! much time the program needs now, and alternates between moving one fault to something that the program
-//! does, and drawing all timing at random. The order of the neighbours depends on no clock and no number of
-//! threads. Only for a system whose file has no anchors, real time decides by default how many of them are
-//! run.
+//! The faults first go to [their steps](anchored), and get [longer](lengths). Then the search adds pauses, to
+//! find out how much time the program needs now, and alternates between moving one fault to something that
+//! the program does, and drawing all timing at random. The order of the neighbours depends on no clock and no
+//! number of threads. Only for a system whose file has no anchors, real time decides by default how many of
+//! them are run.
 
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::{AnchoredFault, WarningKind, WarningTopic};
+use rumormill_core::internal::{AnchoredFault, FoundRun, WarningKind, WarningTopic};
 
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
@@ -25,13 +25,16 @@ use crate::scenario::Scenario;
 use crate::sim::InjectionPoint;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::test_mode::extend_in_tests;
+use crate::workload::Verdict;
 
 mod anchored;
+mod lengths;
 mod moves;
 mod pauses;
 mod trial;
 
 use anchored::Reach;
+pub(crate) use lengths::list_found_lengths;
 use moves::{Moments, list_places, move_fault, with_longer_waits};
 use pauses::Step;
 pub(crate) use trial::{AnsweredRun, Finding, Trial};
@@ -43,6 +46,15 @@ const DEFAULT_COUNTS: (u64, u64) = (30, 200);
 const EVENTS_OF_PROGRAMS: u64 = 300_000;
 /// The same for nodes in Rust.
 const EVENTS_OF_RUST_NODES: u64 = 30_000_000;
+
+/// The share of these events, and the fewest and most runs, with which another value of a setting is tested.
+const SETTING_EVENTS_DIVISOR: u64 = 10;
+const SETTING_COUNTS: (u64, u64) = (4, 200);
+/// The most runs for a setting of a program, each of which costs a start.
+const MAX_SETTING_RUNS_OF_PROGRAMS: u64 = 16;
+
+/// A neighbour may have this many times as many events as its file allows, because it may take longer.
+pub(crate) const EVENTS_FACTOR: u64 = 10;
 
 /// Real time after which no further neighbour of a system begins by default, and the number that are run in
 /// any case. These include moves, pauses and random timing.
@@ -91,6 +103,9 @@ pub(crate) struct Search<'a> {
     pub(crate) served_types: IndexSet<String>,
     /// Whether the limit on runs has left a step untried at which a fault may now belong.
     pub(crate) has_untried_steps: bool,
+    found: FoundRun,
+    /// The identity of the only failure that counts. With `None`, any does.
+    sought: Option<String>,
     known_warnings: Vec<WarningKind>,
     max_runs: u64,
     deadline: Option<Instant>,
@@ -104,47 +119,63 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
+    fn new(
+        protocol: &'a dyn Protocol,
+        mut first: Trial,
+        found: FoundRun,
+        sought: Option<String>,
+    ) -> Search<'a> {
+        first.finding = weigh(&first, &found, sought.as_deref());
+        Search {
+            protocol,
+            jobs: 1,
+            as_saved: first.finding,
+            found,
+            sought,
+            known_warnings: list_relevant(&first.summary).iter().map(|warning| warning.kind).collect(),
+            served_types: first.summary.programs.served_types.iter().cloned().collect(),
+            known: IndexSet::from_iter([stable_hash(&first.scenario)]),
+            best: first,
+            run_count: 0,
+            has_untried_steps: false,
+            tally: Tally::default(),
+            max_runs: 0,
+            deadline: None,
+            progress: None,
+            fault_times: IndexMap::default(),
+            points: IndexMap::default(),
+        }
+    }
+
     /// Runs about `wanted_runs` neighbours of a run whose scenario lists its requests and faults, until one
     /// fails. The steps of its anchors may need more.
     pub(crate) fn run(
         protocol: &'a dyn Protocol,
-        best: Trial,
+        saved: Trial,
         anchors: Option<Vec<AnchoredFault>>,
+        found: FoundRun,
         wanted_runs: Option<u64>,
         jobs: usize,
         output: ProgressOutput,
     ) -> Search<'a> {
-        let is_timed = wanted_runs.is_none() && best.scenario.system.is_some() && anchors.is_none();
+        let is_timed = wanted_runs.is_none() && saved.scenario.system.is_some() && anchors.is_none();
         let time_limit = is_timed.then_some(TIME_FOR_SYSTEM);
-        let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
-        let known = IndexSet::from_iter([stable_hash(&best.scenario)]);
-        let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
-        let affordable = events / best.summary.counters.events.max(1);
+        let affordable = count_affordable_runs(&saved);
         let usual_runs = wanted_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1));
-        let reach = if best.scenario.system.is_some() { Reach::AllSteps } else { Reach::NearSteps };
+        let reach = if saved.scenario.system.is_some() { Reach::AllSteps } else { Reach::NearSteps };
         let uses_anchors = anchors.is_some() && usual_runs > 0;
         let max_runs = match reach {
             Reach::AllSteps if uses_anchors => wanted_runs.unwrap_or(0).max(MAX_ANCHORED_RUNS),
             Reach::AllSteps | Reach::NearSteps => usual_runs,
         };
         let mut search = Search {
-            protocol,
             jobs,
-            as_saved: best.finding,
-            known_warnings: list_relevant(&best.summary).iter().map(|warning| warning.kind).collect(),
-            served_types: best.summary.programs.served_types.iter().cloned().collect(),
-            best,
-            run_count: 0,
-            has_untried_steps: false,
-            tally: Tally::default(),
             max_runs,
-            deadline,
+            deadline: time_limit.map(|limit| now() + extend_in_tests(limit)),
             progress: Some(ProgressBar::with_limits(output, "runs", Some(max_runs), 0, time_limit)),
-            known,
-            fault_times: IndexMap::default(),
-            points: IndexMap::default(),
+            ..Search::new(protocol, saved.clone(), found, None)
         };
-        let saved = search.best.clone();
+
         if uses_anchors && let Some(anchors) = anchors {
             let has_aimed_all = search.try_anchors(&saved.scenario, anchors, reach);
             let further_runs = match reach {
@@ -154,9 +185,31 @@ impl<'a> Search<'a> {
             };
             search.max_runs = wanted_runs.unwrap_or(search.run_count + further_runs).max(search.run_count);
         }
+        if wanted_runs.is_none() {
+            search.max_runs += lengths::list_longer(&saved.scenario, &search.found.lengths).len() as u64;
+        }
         search.try_neighbours(saved);
         search.progress = None;
         search
+    }
+
+    /// Returns whether a run, or one of a few neighbours, has the failure with this identity.
+    pub(crate) fn finds(
+        protocol: &'a dyn Protocol,
+        first: Trial,
+        anchors: &[AnchoredFault],
+        found: &FoundRun,
+        identity: String,
+    ) -> bool {
+        let affordable = count_affordable_runs(&first) / SETTING_EVENTS_DIVISOR;
+        let most =
+            if first.scenario.program.is_some() { MAX_SETTING_RUNS_OF_PROGRAMS } else { SETTING_COUNTS.1 };
+        let mut search = Search::new(protocol, first.clone(), found.clone(), Some(identity));
+        search.max_runs = affordable.clamp(SETTING_COUNTS.0, most);
+
+        search.try_anchors(&first.scenario, anchors.to_vec(), Reach::NearSteps);
+        search.try_neighbours(first);
+        search.best.finding == Finding::Fail
     }
 
     /// Returns the number of runs that were planned, if real time has ended the search before them.
@@ -172,6 +225,7 @@ impl<'a> Search<'a> {
     }
 
     fn try_neighbours(&mut self, saved: Trial) {
+        self.try_all(lengths::list_longer(&saved.scenario, &self.found.lengths));
         if self.is_over() {
             return;
         }
@@ -189,10 +243,15 @@ impl<'a> Search<'a> {
             })
         };
         let started = self.try_all(START_PAUSES_MS.map(after_starts).into());
+        let saved_pace = saved.pace;
         let Trial { scenario: started, last_answer_at, .. } =
             started.filter(|trial| trial.pace > saved.pace).unwrap_or(saved);
         let after_steps = |millis| pauses::insert(&started, |_| Span::from_millis(millis));
         let Some(spaced) = self.try_all(STEP_PAUSES_MS.map(after_steps).into()) else { return };
+        // A slower program may have missed the faults, however long they were.
+        if spaced.pace > saved_pace {
+            self.try_all(lengths::list_longer(&spaced.scenario, &self.found.lengths));
+        }
         // Most bugs need each step to end before the next. A race needs requests that still overlap.
         let bases = [spaced.scenario, with_longer_waits(started, last_answer_at + EXTRA_TIME)];
         // Each number gives a neighbour, or one that is already known.
@@ -243,9 +302,10 @@ impl<'a> Search<'a> {
         });
         self.tally.add(&outcome);
         self.served_types.extend(trial.summary.programs.served_types.iter().cloned());
-        if trial.finding > self.best.finding {
-            self.best = trial.clone();
-        } else if trial.finding == Finding::Pass {
+        let finding = weigh(trial, &self.found, self.sought.as_deref());
+        if finding > self.best.finding {
+            self.best = Trial { finding, ..trial.clone() };
+        } else if finding == Finding::Pass {
             drop_covered_warnings(&mut self.best.summary, &trial.summary);
         }
     }
@@ -351,6 +411,24 @@ impl<'a> Search<'a> {
         }
         self.place_deviations(scenario, |_| draw_small(stream, 2))
     }
+}
+
+/// Returns the number of runs like this one that the default number of events pays for.
+fn count_affordable_runs(trial: &Trial) -> u64 {
+    let events = if trial.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
+    events / trial.summary.counters.events.max(1)
+}
+
+/// Returns what a run shows about a failure. `sought` is its identity, if no other failure counts.
+fn weigh(trial: &Trial, found: &FoundRun, sought: Option<&str>) -> Finding {
+    let Trial { scenario, summary, finding, .. } = trial;
+    if let Some(identity) = sought {
+        // A missed bound, or the lack of a verdict, can be shrunk, too.
+        let is_excused = summary.verdict == Verdict::Fail && *finding != Finding::Fail;
+        let has_failure = summary.fingerprint(scenario).as_deref() == Some(identity) && !is_excused;
+        return if has_failure { Finding::Fail } else { Finding::Pass };
+    }
+    if *finding == Finding::NoEffect && found.without_effect { Finding::Pass } else { *finding }
 }
 
 /// Removes the warnings that a run has left something out, if a neighbour has not.

@@ -6,10 +6,10 @@
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use rumormill_core::internal::{AnchoredFault, SystemChoices, Timeline, add_neighbours};
+use rumormill_core::internal::{AnchoredFault, FoundRun, SystemChoices, Timeline, add_neighbours};
 
 use super::findings::save::{save_failing_scenario, with_identity};
-use super::neighbours::{AnsweredRun, Finding, Search, Trial};
+use super::neighbours::{AnsweredRun, EVENTS_FACTOR, Finding, Search, Trial};
 use super::saved_requests::find_unserved_type;
 use super::tracing;
 use crate::base::thread_pool::lock;
@@ -24,9 +24,6 @@ use crate::scenario::expect::Expect;
 use crate::sim::Observer;
 use crate::subject::{Subject, require_start};
 use crate::workload::Verdict;
-
-/// A neighbour may have this many times as many events as its file allows, because it may take longer.
-const EVENTS_FACTOR: u64 = 10;
 
 /// What the tests of all saved failures share.
 pub(crate) struct Retester {
@@ -45,6 +42,7 @@ pub(crate) struct SavedRun {
     pub(crate) served_types: Option<Vec<String>>,
     /// The steps after which its faults began.
     pub(crate) anchors: Option<Vec<AnchoredFault>>,
+    pub(crate) found: FoundRun,
 }
 
 /// The run that decides about a saved failure: its own, or the neighbour that shows the most.
@@ -120,14 +118,15 @@ impl Retester {
         let (search, timeline, unserved_type) = self.run_interruptible(move || {
             let saved = explicit(protocol, &saved);
             let first = Trial::new(protocol, saved.clone(), run);
-            let search = Search::run(protocol, first, saved_run.anchors, max_neighbours, jobs, progress);
+            let SavedRun { served_types, anchors, found } = saved_run;
+            let search = Search::run(protocol, first, anchors, found, max_neighbours, jobs, progress);
             let Trial { scenario, summary, finding, .. } = &search.best;
             if *finding == Finding::Fail {
                 let timeline = tracing::record_timeline(protocol, scenario, summary);
                 return (search, timeline, None);
             }
             let served = search.served_types.clone();
-            (search, None, find_unserved_type(protocol, &saved, saved_run.served_types.as_deref(), served))
+            (search, None, find_unserved_type(protocol, &saved, served_types.as_deref(), served))
         })?;
         let unreached_count = search.find_unreached_count();
         let Search { best, as_saved, run_count, has_untried_steps, tally, .. } = search;
@@ -141,8 +140,7 @@ impl Retester {
                 ..scenario.clone()
             };
             let _saving = lock(&self.saving);
-            let anchors = summary.programs.anchors.as_deref();
-            file = Some(save_failing_scenario(subject, &with_identity(near, &summary), anchors));
+            file = Some(save_failing_scenario(subject, &with_identity(near, &summary), Some(&summary)));
         }
         Ok(Retest {
             scenario,

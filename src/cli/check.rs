@@ -74,7 +74,7 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         }
         loaded => loaded?,
     };
-    let file = ScenarioFile { scenario: loaded.scenario, anchors: loaded.anchors };
+    let file = ScenarioFile { scenario: loaded.scenario, anchors: loaded.anchors, found: loaded.found };
     let document = with_program(file.to_document(), loaded.saved_program.as_ref());
     print(out, &document.root().pretty())?;
     Ok(0)

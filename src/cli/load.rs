@@ -6,7 +6,8 @@ use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use rumormill_core::internal::{
-    AnchoredFault, NodeLabels, SavedProgram, ScenarioFile, SystemChoices, show_role_names, with_role_names,
+    AnchoredFault, FoundRun, NodeLabels, SavedProgram, ScenarioFile, SystemChoices, show_role_names,
+    with_role_names,
 };
 
 use super::output_paths::ReservedFile;
@@ -169,6 +170,8 @@ pub(super) struct LoadedScenario<'a> {
     pub(super) saved_system: Option<SystemChoices>,
     /// The value of the key `anchors`.
     pub(super) anchors: Option<Vec<AnchoredFault>>,
+    /// The value of the key `found`.
+    pub(super) found: FoundRun,
     /// The arguments that load the same scenario again: the path, `--seed N`, and any `--set` and `--bytes`.
     pub(super) arguments: Vec<String>,
     /// Says which column of the graph was taken for the latencies, if that is a guess.
@@ -384,7 +387,7 @@ fn load_with<'a>(
         let hint = cause.and_then(|assignment| suggest_full_key(protocols, &document, assignment));
         Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
-    let ScenarioFile { scenario, anchors } = contents;
+    let ScenarioFile { scenario, anchors, found } = contents;
     let Some(registry_entry) = protocols.find(&scenario.protocol.name) else {
         let name = &scenario.protocol.name;
         let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");
@@ -418,6 +421,7 @@ fn load_with<'a>(
         saved_program,
         saved_system,
         anchors,
+        found,
         labels,
         arguments,
         latency_guess,

@@ -75,8 +75,8 @@ pub(super) struct Args {
     #[arg(long, help_heading = super::EFFORT)]
     fail_fast: bool,
     /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its
-    /// run is long, besides those that aim its faults at steps). A failure of a system file gets at least
-    /// the runs that its steps need, unless N is 0.
+    /// run is long, besides those that aim its faults at steps or make them longer). A failure of a system
+    /// file gets at least the runs that its steps need, unless N is 0.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
     neighbours: Option<u64>,
     /// Number of threads (default: number of cores).
@@ -354,6 +354,7 @@ impl Regression<'_> {
         let saved_run = SavedRun {
             served_types: loaded.saved_system.as_ref().and_then(|saved| saved.served.clone()),
             anchors: loaded.anchors.clone(),
+            found: loaded.found.clone(),
         };
         let retest = self.retester.retest(subject, protocol, &loaded.scenario, saved_run, &stem)?;
 

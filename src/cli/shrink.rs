@@ -85,6 +85,7 @@ pub(super) fn shrink(
     let (protocol, logs) = (loaded.protocol(), args.run.logs.to_settings()?);
     let interrupt = Interrupt::install()?;
     let mut failing = FailingRun::new(loaded.subject(), &loaded.scenario, progress_output());
+    failing.found_lengths.clone_from(&loaded.found.lengths);
     let limits = SearchLimits { budget: args.budget, jobs: args.jobs, start: args.resume };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);

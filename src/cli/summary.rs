@@ -332,6 +332,6 @@ fn save_first_failure(
     // A sweep keeps no steps.
     let has_faults = scenario.nemesis.is_some() || !scenario.faults.is_empty();
     let must_repeat = has_faults && loaded.subject().program.is_some();
-    let anchors = if must_repeat { protocol.run_without_digest(&scenario).programs.anchors } else { None };
-    Ok(save::save_failure_of_program(protocol, &scenario, anchors.as_deref(), program.as_ref())?.path)
+    let summary = must_repeat.then(|| protocol.run_without_digest(&scenario));
+    Ok(save::save_failure_of_program(protocol, &scenario, summary.as_ref(), program.as_ref())?.path)
 }

@@ -20,15 +20,23 @@ pub(crate) struct KnownFailure {
     pub(crate) needs: Option<Vec<String>>,
     /// A regular expression for the sentence of the failure, or for a line of the log that is quoted with it.
     pub(crate) text: Option<Pattern>,
+    /// For a check with `once_in` or `latest_in`: types of requests, such as "PUT /drafts/$ID". A wrong write
+    /// of another type is a new failure, even in the same run.
+    pub(crate) requests: Option<Vec<String>>,
+    /// The role of the server that fails, such as by an exit or a forbidden line in its log.
+    pub(crate) role: Option<String>,
     /// Why the failure is accepted.
     pub(crate) because: String,
 }
 
 impl KnownFailure {
-    /// Checks all keys but `failure`, whose values depend on the workloads.
+    /// Checks what depends neither on the workloads nor on the rest of the file.
     pub(super) fn validate(&self) -> Result<(), ScenarioError> {
         if self.because.trim().is_empty() {
             return Err(ScenarioError::at("because", "say why this failure is accepted"));
+        }
+        if self.requests.as_ref().is_some_and(Vec::is_empty) {
+            return Err(ScenarioError::at("requests", "name a type of request, or remove the key"));
         }
         for (index, name) in self.needs.iter().flatten().enumerate() {
             if FaultGroup::from_key(name).is_none() {

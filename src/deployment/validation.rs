@@ -104,6 +104,9 @@ impl Deployment {
         }
         for (index, entry) in self.known.iter().enumerate() {
             entry.validate().map_err(|error| error.under_key(&format!("known.{index}")))?;
+            if let Some(role) = &entry.role {
+                self.require_role(role, &format!("known.{index}.role"))?;
+            }
         }
         self.validate_faults()
     }

@@ -6,6 +6,7 @@
 use rumormill_core::internal::{ProblemKind, WarningKind};
 
 use super::error_lines::exit_cause;
+use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::deployment::REQUESTS;
 use crate::run::Summary;
@@ -102,6 +103,14 @@ pub(crate) fn has_judged(summary: &Summary, kind: &str) -> bool {
 /// Returns the error in the first log that a report quotes with a problem, or else its last message.
 pub(crate) fn find_logged_error(summary: &Summary, problem: &Problem) -> Option<String> {
     exit_cause(&summary.programs.quotes_of(problem).first()?.lines)
+}
+
+/// Returns the nodes that a problem is about, unless a check or a request shows it.
+pub(crate) fn list_failed_servers<'a>(summary: &'a Summary, problem: &Problem) -> &'a [NodeId] {
+    match summary.evidence_of(problem) {
+        Some(evidence) if evidence.operations.is_empty() && !is_of_check(problem) => &evidence.nodes,
+        Some(_) | None => &[],
+    }
 }
 
 /// Returns the kind of the warning that more time might have cured this problem of a check.

@@ -225,13 +225,14 @@ fn format_vary(vary: &[Vary]) -> String {
 }
 
 /// Keys of a scenario that cannot change the outcome of a run.
-const IGNORED_KEYS: [&str; 10] = [
+const IGNORED_KEYS: [&str; 11] = [
     "$schema",
     "format",
     "name",
     "about",
     "tested_program",
     "anchors",
+    "found",
     "seed",
     "expect.verdict",
     "expect.digest",

@@ -53,6 +53,25 @@ fn a_hunt_draws_both_and_names_only_what_the_failure_needs() {
 }
 
 #[test]
+fn a_setting_is_not_needed_if_another_value_only_shifts_the_timing() {
+    // A greater fanout saves the value with some seeds, but only anti-entropy does so with all.
+    let settings = json!({ "anti_entropy": { "@vary": [null, "200ms"] }, "fanout": { "@vary": [1, 2] } });
+    let scenario = json!({
+        "name": "x", "nodes": 3, "topology": "total", "protocol": { "gossip": settings }, "network": { "loss": 0.3 },
+        "settle": "5s", "workload": { "broadcast": { "time_limit": "1ms" } },
+        "operations": [{ "at": "0s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
+    });
+    let workspace = Workspace::with("x.json", scenario.to_string());
+    let code = |seed: u64, set: &str| run_in(&workspace, &format!("run x.json --seed {seed}{set}")).code;
+    let seed = (0..200)
+        .find(|seed| code(*seed, "") == 1 && code(*seed, " --set protocol.gossip.fanout=2") == 0)
+        .unwrap();
+
+    let shrunk = run_in(&workspace, &format!("shrink x.json --seed {seed} --budget 0s --json")).json();
+    assert_eq!(shrunk["search"]["needs"], json!(["anti_entropy=null"]), "{shrunk}");
+}
+
+#[test]
 fn a_scenario_with_its_draws_written_out_has_the_same_run() {
     let protocol = of::<CachedEcho>();
     let template =

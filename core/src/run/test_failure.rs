@@ -7,6 +7,7 @@
 use std::path::{Path, PathBuf};
 
 use super::anchors::find_anchors;
+use super::fault_effects::{FaultCoverage, fault_coverage};
 use super::neighbours::{add_neighbours, run_with_timeline};
 use super::panics::QuietThread;
 use super::variation::list_needed_variation;
@@ -17,7 +18,7 @@ use crate::base::time::Time;
 use crate::node::Node;
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
-use crate::scenario::file::ScenarioFile;
+use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::problem_kind::Fingerprint;
@@ -49,7 +50,10 @@ pub(super) fn describe_failure(
     let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
 
     // The printed test has no anchors, because it cannot aim faults.
-    let anchored = ScenarioFile { scenario: failing, anchors: Some(find_anchors(protocol, scenario, None)) };
+    let anchors = Some(find_anchors(protocol, scenario, None));
+    let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
+    let found = FoundRun { without_effect, ..FoundRun::default() };
+    let anchored = ScenarioFile { scenario: failing, anchors, found };
     let file = ScenarioText { json: anchored.to_concise_document().root().pretty(), ..file };
     format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
 }

@@ -5,9 +5,14 @@ use rumormill_node::internal::{RarePathSwitch, RarePathUse};
 use super::panics::QuietThread;
 use super::{Protocol, Summary};
 use crate::base::ratio::Chance;
+use crate::base::rng::Reseed;
 use crate::base::text::{format_count, printable};
+use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::document::nearest;
+
+/// Number of runs with other random draws that an alternative must pass in a Rust test.
+const REDRAWN_RUNS: u64 = 50;
 
 /// Returns the rare paths about which the nodes of a run have asked.
 pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
@@ -78,26 +83,52 @@ pub(super) fn list_simpler(scenario: &Scenario) -> Vec<Scenario> {
     candidates
 }
 
-/// Names what a failure needs: each setting with another listed value that avoids it, and each rare path
-/// without which it does not occur. This takes up to one run for each value and path.
-pub fn list_needed_variation(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Vec<String> {
-    let _quiet = QuietThread::begin();
-    let failure = summary.fingerprint(scenario);
-    let is_cured = |other: Scenario| protocol.run_without_digest(&other).fingerprint(&other) != failure;
+/// A setting or a rare path that a failure may need, and the scenarios that do without it.
+pub struct Alternatives {
+    /// Words such as "fanout=2".
+    pub words: String,
+    /// One scenario for each other listed value.
+    pub scenarios: Vec<Scenario>,
+}
 
-    let mut needs = Vec::new();
+/// Returns the alternatives to each varied setting and each rare path of a scenario.
+pub fn list_alternatives(scenario: &Scenario) -> Vec<Alternatives> {
+    let mut all = Vec::new();
     for (index, setting) in scenario.protocol.list_varied(scenario.seed).iter().enumerate() {
-        let mut others = setting.values.iter().filter(|value| **value != setting.drawn);
-        if others.any(|value| is_cured(with_value(scenario, index, value))) {
-            needs.push(setting.describe());
-        }
+        let others = setting.values.iter().filter(|value| **value != setting.drawn);
+        let scenarios = others.map(|value| with_value(scenario, index, value)).collect();
+        all.push(Alternatives { words: setting.describe(), scenarios });
     }
     for name in scenario.protocol.list_rare_paths().keys() {
-        if is_cured(with_chance(scenario, name, Chance::NEVER)) {
-            needs.push(format!("the rare path `{name}`"));
-        }
+        let scenarios = vec![with_chance(scenario, name, Chance::NEVER)];
+        all.push(Alternatives { words: format!("the rare path `{name}`"), scenarios });
     }
-    needs
+    all
+}
+
+/// Names each setting and rare path with an alternative that avoids a failure, also with other random draws.
+///
+/// Any change shifts the timing. So nothing is named if other draws alone always avoid the failure.
+pub(super) fn list_needed_variation(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    summary: &Summary,
+) -> Vec<String> {
+    let _quiet = QuietThread::begin();
+    let failure = summary.fingerprint(scenario);
+    let fails = |other: &Scenario, reseed| protocol.run(other, reseed, None).fingerprint(other) == failure;
+    let fails_with_other_draws = |other: &Scenario| {
+        let mut seeds = (1..=REDRAWN_RUNS).map(|step| scenario.seed.wrapping_add(step));
+        seeds.any(|seed| fails(other, Some(Reseed { from: Time::ZERO, seed })))
+    };
+
+    let mut needs = list_alternatives(scenario);
+    if needs.is_empty() || !fails_with_other_draws(scenario) {
+        return Vec::new();
+    }
+    let is_cured = |other: &Scenario| !fails(other, None) && !fails_with_other_draws(other);
+    needs.retain(|alternatives| alternatives.scenarios.iter().any(is_cured));
+    needs.into_iter().map(|alternatives| alternatives.words).collect()
 }
 
 fn with_value(scenario: &Scenario, index: usize, json: &str) -> Scenario {

@@ -5,12 +5,15 @@
 use std::borrow::Cow;
 
 use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use super::document::{Document, Item, ScenarioError};
 use super::{Scenario, names, rest};
+use crate::base::time::Span;
 use crate::sim::script::AnchoredFault;
 
 pub(super) const ANCHORS_KEY: &str = "anchors";
+const FOUND_KEY: &str = "found";
 
 /// The contents of a scenario file.
 #[derive(Clone, Debug, JsonSchema)]
@@ -21,6 +24,27 @@ pub struct ScenarioFile {
     pub scenario: Scenario,
     /// The steps after which the faults of a saved failure began. With them, `regress` aims each fault again.
     pub anchors: Option<Vec<AnchoredFault>>,
+    /// What the faults of a saved failure were like when it was found. Only `regress` uses it.
+    #[schemars(default, skip_serializing_if = "FoundRun::is_empty")]
+    pub found: FoundRun,
+}
+
+/// What the faults of a saved failure were like when it was found.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct FoundRun {
+    /// How long the faults of the remaining kinds lasted before shrinking. `regress` tries them, too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lengths: Vec<Span>,
+    /// Whether it failed although none of its faults took effect. Then `regress` asks for no effect either.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub without_effect: bool,
+}
+
+impl FoundRun {
+    fn is_empty(&self) -> bool {
+        *self == FoundRun::default()
+    }
 }
 
 impl ScenarioFile {
@@ -29,12 +53,17 @@ impl ScenarioFile {
         let with_ids = names::expand_names(document);
         let expanded = rest::expand_rest(&with_ids);
 
-        // Serde's `flatten` would lose the positions of errors, so the two parts are read separately.
+        // Serde's `flatten` would lose the positions of errors, so the parts are read separately.
         let mut document = Cow::Borrowed(&*expanded);
         let mut anchors = None;
         if let Some(written) = document.get(ANCHORS_KEY) {
             anchors = written?;
             document.to_mut().remove_key(ANCHORS_KEY);
+        }
+        let mut found = None;
+        if let Some(written) = document.get(FOUND_KEY) {
+            found = written?;
+            document.to_mut().remove_key(FOUND_KEY);
         }
         let root = document.get("").expect("the root of a document always exists");
         let mut scenario: Scenario = root.map_err(offer_own_keys)?;
@@ -44,7 +73,7 @@ impl ScenarioFile {
         }
         match scenario.find_error() {
             Some(error) => Err(document.locate_error(error)),
-            None => Ok(ScenarioFile { scenario, anchors }),
+            None => Ok(ScenarioFile { scenario, anchors, found: found.unwrap_or_default() }),
         }
     }
 
@@ -58,7 +87,12 @@ impl ScenarioFile {
         self.with_own_keys(self.scenario.to_concise_document())
     }
 
-    fn with_own_keys(&self, document: Document) -> Document {
+    fn with_own_keys(&self, mut document: Document) -> Document {
+        if !self.found.is_empty() {
+            let json = serde_json::to_string(&self.found).expect("lengths can be written as JSON");
+            document = document.with_values(&[(FOUND_KEY.to_owned(), json)]);
+        }
+
         // A file of a system has the key even without anchors. Otherwise `regress` would take it for an older
         // file, whose neighbours end after a real time.
         let is_system = self.scenario.system.is_some();
@@ -73,7 +107,8 @@ impl ScenarioFile {
 /// Adds the keys of the file to the allowed ones, if the error is an unknown key of the scenario itself.
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
     if error.allowed.iter().any(|key| key == "$schema") {
-        let allowed = Vec::from_iter(error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY]));
+        let allowed =
+            Vec::from_iter(error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY, FOUND_KEY]));
         let complete = ScenarioError::unknown_name("key", &error.path, &allowed);
         error.text = complete.text;
         error.allowed = complete.allowed;

@@ -3,8 +3,11 @@
 //! It has if its symptom goes away without the finding's faults. If the finding needs no fault, the symptom
 //! must stay without any.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::time::Duration;
+
+use rumormill_core::internal::WrongWrites;
 
 use super::budget::Budget;
 use super::{Examiner, FailedRun};
@@ -40,17 +43,26 @@ pub(super) enum Repetition {
 
 impl Examiner<'_> {
     /// Moves the runs that have the failure of a finding from `runs` into its count. `origin` is its own run.
-    pub(super) fn absorb_runs(&self, finding: &mut Finding, origin: &FailedRun, runs: &mut Vec<FailedRun>) {
+    /// Returns the wrong writes of those that have no other faults, or that pass without the finding's.
+    pub(super) fn absorb_runs(
+        &self,
+        finding: &mut Finding,
+        origin: &FailedRun,
+        runs: &mut Vec<FailedRun>,
+    ) -> BTreeSet<WrongWrites> {
         let status = StatusLine::new(self.progress);
         status.show("testing which runs have the same failure");
         let needs_faults = !finding.faults.is_empty();
         let is_searched = finding.is_minimal || finding.continue_command.is_some();
-        if is_searched
-            && needs_faults
-            && !origin.faults.is_subset(&finding.faults)
-            && let Comparison::Different(other) = self.compare(origin, finding)
-        {
-            runs.insert(0, FailedRun { count: 1, ..*other });
+        let mut wrong_writes = BTreeSet::new();
+        if origin.faults.is_subset(&finding.faults) {
+            wrong_writes.clone_from(&origin.cause.wrong_writes);
+        } else if is_searched && needs_faults {
+            match self.compare(origin, finding) {
+                Comparison::Same => wrong_writes.clone_from(&origin.cause.wrong_writes),
+                Comparison::Different(other) => runs.insert(0, FailedRun { count: 1, ..*other }),
+                Comparison::Untested => {}
+            }
         }
 
         let is_candidate = |run: &mut FailedRun| {
@@ -85,6 +97,10 @@ impl Examiner<'_> {
             match comparison {
                 Comparison::Same => {
                     has_same = true;
+                    // Without faults, only a part of them may be wrong.
+                    if needs_faults || run.faults.is_empty() {
+                        wrong_writes.extend(run.cause.wrong_writes);
+                    }
                     finding.runs += run.count;
                     finding.untested_runs += run.count - 1;
                 }
@@ -100,10 +116,14 @@ impl Examiner<'_> {
             if needs_faults || run.faults.is_empty() || (has_same && !has_different) {
                 finding.runs += run.count;
                 finding.untested_runs += run.count;
+                if run.faults.is_subset(&finding.faults) {
+                    wrong_writes.extend(run.cause.wrong_writes);
+                }
             } else {
                 runs.push(run);
             }
         }
+        wrong_writes
     }
 
     /// Returns whether a further run may be compared with a finding, after `count` of them.

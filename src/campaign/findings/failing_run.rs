@@ -9,6 +9,7 @@ use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
 use super::determinism::{Repeatability, find_difference};
 use super::save::{save_failing_scenario, with_identity};
 use crate::base::thread_pool::run_in_order;
+use crate::base::time::Span;
 use crate::campaign::tracing::{self, FirstRun, RecordOptions, TracedRun};
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
@@ -25,6 +26,8 @@ pub(crate) struct FailingRun {
     pub(super) progress: ProgressOutput,
     /// The scenario as it was given. It may draw its operations and faults from the seed.
     scenario: Scenario,
+    /// The lengths that its faults had before an earlier search.
+    pub(crate) found_lengths: Vec<Span>,
     /// The run with which a second one is compared.
     first: Option<FirstRun>,
     /// `None` until a run has been observed.
@@ -47,6 +50,7 @@ impl FailingRun {
             subject,
             progress,
             scenario: scenario.clone(),
+            found_lengths: Vec::new(),
             first: None,
             observed: None,
             is_repeatable: None,
@@ -125,7 +129,7 @@ impl FailingRun {
             Some(run) => save_failing_scenario(
                 self.subject,
                 &with_identity(run.explicit.scenario.clone(), &run.summary),
-                run.summary.programs.anchors.as_deref(),
+                Some(&run.summary),
             ),
             None => save_failing_scenario(self.subject, &self.scenario, None),
         }

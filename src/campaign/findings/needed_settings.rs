@@ -1,8 +1,15 @@
-//! Finds the values of a system file's `[vary]` that a failure needs.
+//! Finds the varied settings and the rare paths that a failure needs.
+//!
+//! Another value also shifts the timing, which alone cures most shrunk runs. So a value only counts as a cure
+//! if the [neighbours](crate::campaign::neighbours) of its run lack the failure, too, and so does the run
+//! before shrinking, which has many more chances to show it.
 
+use rumormill_core::internal::{Alternatives, AnchoredFault, FoundRun, list_alternatives};
 use serde_json::Value;
 
 use super::shrink::SearchEnd;
+use crate::campaign::neighbours::{EVENTS_FACTOR, Search, Trial};
+use crate::interrupt::Interrupt;
 use crate::report::failures::has_judged;
 use crate::results::tally::Cause;
 use crate::run::{Protocol, Summary};
@@ -10,39 +17,77 @@ use crate::scenario::Scenario;
 use crate::subject::require_start;
 use crate::workload::Verdict;
 
-/// Returns words such as "SLOTS=2" for each variable that has another listed value without the failure.
-///
-/// That takes up to one run for each value. After a search that has stopped there is no time for those, so
-/// the variables are named that it has not reset to their first value.
-pub(super) fn list_needed_settings(
-    protocol: &dyn Protocol,
-    scenario: &Scenario,
-    summary: &Summary,
-    end: SearchEnd,
-) -> Vec<String> {
-    let Some(system) = &scenario.system else { return Vec::new() };
-    let failure = summary.fingerprint(scenario);
-    let kind = Cause::of_failure(scenario, summary).kind;
-    let is_cured_by = |name: &str, value: &Value| {
-        let mut other = scenario.clone();
-        other.system.get_or_insert_default().settings.insert(name.to_owned(), value.clone());
-        let result = protocol.run_without_digest(&other);
-        result.verdict != Verdict::Unknown
-            && require_start(&result).is_ok()
-            && result.fingerprint(&other) != failure
-            && has_judged(&result, &kind)
-    };
+/// The result of shrinking, with what its file says about its faults, and the scenario that it comes from.
+pub(super) struct SmallestRun<'a> {
+    pub(super) protocol: &'a dyn Protocol,
+    pub(super) scenario: &'a Scenario,
+    pub(super) summary: &'a Summary,
+    pub(super) anchors: &'a [AnchoredFault],
+    pub(super) original: &'a Scenario,
+    pub(super) found: &'a FoundRun,
+}
 
-    let mut needs = Vec::new();
-    for (name, drawn) in system.draw_settings(scenario.seed) {
-        let Some(values) = system.vary.get(&name).filter(|values| values.contains(&drawn)) else { continue };
-        let is_needed = match end {
-            SearchEnd::Finished => values.iter().any(|value| *value != drawn && is_cured_by(&name, value)),
-            SearchEnd::BudgetUsedUp | SearchEnd::Interrupted => values.first() != Some(&drawn),
-        };
-        if is_needed {
-            needs.push(format!("{name}={drawn}"));
+impl SmallestRun<'_> {
+    /// Returns words such as "SLOTS=2" for each setting or rare path that has an alternative without the
+    /// failure.
+    ///
+    /// After a search that has stopped there is no time to test the variables of a system, so those are named
+    /// that it has not reset to their first value.
+    pub(super) fn list_needs(&self, end: SearchEnd, interrupt: &Interrupt) -> Vec<String> {
+        let is_cure = |other: &Scenario| !interrupt.is_set() && self.is_cure(other) && !interrupt.is_set();
+        let mut needs = Vec::new();
+        for Alternatives { words, scenarios } in list_alternatives(self.scenario) {
+            if scenarios.iter().any(is_cure) {
+                needs.push(words);
+            }
         }
+
+        let Some(system) = &self.scenario.system else { return needs };
+        for (name, drawn) in system.draw_settings(self.scenario.seed) {
+            let Some(values) = system.vary.get(&name).filter(|values| values.contains(&drawn)) else {
+                continue;
+            };
+            let is_needed = match end {
+                SearchEnd::Finished => {
+                    values.iter().any(|value| *value != drawn && is_cure(&self.with_variable(&name, value)))
+                }
+                SearchEnd::BudgetUsedUp | SearchEnd::Interrupted => values.first() != Some(&drawn),
+            };
+            if is_needed {
+                needs.push(format!("{name}={drawn}"));
+            }
+        }
+        needs
     }
-    needs
+
+    fn with_variable(&self, name: &str, value: &Value) -> Scenario {
+        let mut other = self.scenario.clone();
+        other.system.get_or_insert_default().settings.insert(name.to_owned(), value.clone());
+        other
+    }
+
+    /// Returns whether a scenario is judged and lacks the failure, with its own timing and with others.
+    fn is_cure(&self, other: &Scenario) -> bool {
+        let Cause { identity, kind, .. } = Cause::of_failure(self.scenario, self.summary);
+        let max_events = other.max_events.saturating_mul(EVENTS_FACTOR);
+        let first = Trial::run(self.protocol, Scenario { max_events, ..other.clone() });
+        first.summary.verdict != Verdict::Unknown
+            && require_start(&first.summary).is_ok()
+            && has_judged(&first.summary, &kind)
+            && !Search::finds(self.protocol, first, self.anchors, self.found, identity.clone())
+            && !self.has_original_failure(other, identity)
+    }
+
+    /// Returns whether the original scenario has the failure with the settings of another.
+    fn has_original_failure(&self, other: &Scenario, identity: String) -> bool {
+        let mut scenario = Scenario { protocol: other.protocol.clone(), ..self.original.clone() };
+        if let (Some(system), Some(other_system)) = (&mut scenario.system, &other.system) {
+            system.settings = other_system.draw_settings(other.seed);
+        }
+        // A large run of a program is too slow for neighbours.
+        if scenario.program.is_some() {
+            return self.protocol.run_without_digest(&scenario).fingerprint(&scenario) == Some(identity);
+        }
+        Search::finds(self.protocol, Trial::run(self.protocol, scenario), &[], &FoundRun::default(), identity)
+    }
 }

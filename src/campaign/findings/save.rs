@@ -5,7 +5,10 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{AnchoredFault, SavedProgram, ScenarioFile, find_anchors, with_node_names};
+use rumormill_core::internal::{
+    AnchoredFault, FaultCoverage, FoundRun, SavedProgram, ScenarioFile, fault_coverage, find_anchors,
+    with_node_names,
+};
 
 use super::FailedRun;
 use crate::atomic_file;
@@ -43,13 +46,13 @@ pub(crate) fn write(subject: Subject, scenario: &Scenario, path: &Path) -> Resul
 
 /// Saves a failing scenario as `failures/NAME-seed-7.json` and returns the path.
 /// If that file holds a different scenario, tries `NAME-seed-7-2.json`, and so on.
-/// `recorded` are the anchors in the summary of its run.
+/// `summary` is that of its run, if there is one.
 pub(crate) fn save_failing_scenario(
     subject: Subject,
     scenario: &Scenario,
-    recorded: Option<&[AnchoredFault]>,
+    summary: Option<&Summary>,
 ) -> Result<PathBuf, Failure> {
-    save_failure_of_program(subject.protocol, scenario, recorded, subject.to_saved_program().as_ref())
+    save_failure_of_program(subject.protocol, scenario, summary, subject.to_saved_program().as_ref())
         .map(|file| file.path)
 }
 
@@ -57,10 +60,18 @@ pub(crate) fn save_failing_scenario(
 pub(crate) fn save_failure_of_program(
     protocol: &dyn Protocol,
     scenario: &Scenario,
-    recorded: Option<&[AnchoredFault]>,
+    summary: Option<&Summary>,
     program: Option<&SavedProgram>,
 ) -> Result<SavedFile, Failure> {
-    save_text(scenario, &format_failure(protocol, scenario, recorded, program), Path::new(FOLDER))
+    let anchors = summary.and_then(|summary| summary.programs.anchors.as_deref());
+    let found = summary.map(|summary| to_found_run(scenario, summary)).unwrap_or_default();
+    save_text(scenario, &format_failure(protocol, scenario, anchors, found, program), Path::new(FOLDER))
+}
+
+/// Returns what `regress` must know about a failing run that has not been shrunk.
+pub(super) fn to_found_run(scenario: &Scenario, summary: &Summary) -> FoundRun {
+    let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
+    FoundRun { without_effect, ..FoundRun::default() }
 }
 
 /// Saves the failure of a hunt. If that fails, and the hunt has a folder of its own, saves it in there.
@@ -69,9 +80,10 @@ pub(crate) fn save_failure_of_hunt(
     run: &FailedRun,
     hunt_folder: Option<&Path>,
 ) -> Result<SavedFile, Failure> {
-    let FailedRun { scenario, anchors, .. } = run;
+    let FailedRun { scenario, anchors, found, .. } = run;
     let program = subject.to_saved_program();
-    let text = format_failure(subject.protocol, scenario, anchors.as_deref(), program.as_ref());
+    let text =
+        format_failure(subject.protocol, scenario, anchors.as_deref(), found.clone(), program.as_ref());
     match (save_text(scenario, &text, Path::new(FOLDER)), hunt_folder) {
         (Err(_), Some(folder)) => save_text(scenario, &text, &folder.join(FOLDER)),
         (result, _) => result,
@@ -107,11 +119,12 @@ fn format_failure(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     recorded: Option<&[AnchoredFault]>,
+    found: FoundRun,
     program: Option<&SavedProgram>,
 ) -> String {
     let scenario = explicit(protocol, scenario);
     let anchors = Some(find_anchors(protocol, &scenario, recorded));
-    format_new_file(ScenarioFile { scenario, anchors }.to_document(), program)
+    format_new_file(ScenarioFile { scenario, anchors, found }.to_document(), program)
 }
 
 /// Returns a document as the file of a run that has just been made.

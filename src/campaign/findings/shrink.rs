@@ -7,18 +7,19 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rumormill_core::internal::{
-    AnchoredFault, Fingerprint, ScenarioFile, Search, SearchError, SearchPosition, Shrunk, Timeline,
-    add_neighbours, find_anchors, list_needed_variation,
+    AnchoredFault, Fingerprint, FoundRun, ScenarioFile, Search, SearchError, SearchPosition, Shrunk,
+    Timeline, add_neighbours, find_anchors,
 };
 
 use super::budget::Budget;
 use super::failing_run::{FailingRun, ObservedRun};
-use super::needed_settings::list_needed_settings;
-use super::save::{format_new_file, with_identity};
+use super::needed_settings::SmallestRun;
+use super::save::{format_new_file, to_found_run, with_identity};
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, shell_word};
 use crate::base::thread_pool::{core_count, run_in_order};
+use crate::campaign::neighbours::list_found_lengths;
 use crate::campaign::tracing::record_events;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
@@ -79,6 +80,7 @@ pub(crate) struct ShrinkResult {
     pub(crate) after: ScenarioRun,
     /// The steps after which its faults begin.
     anchors: Vec<AnchoredFault>,
+    found: FoundRun,
     /// The events of the smallest run, for its diagram.
     pub(crate) timeline: Timeline,
     /// The judge and the kind of failure, which both runs share.
@@ -104,8 +106,11 @@ pub(crate) struct ShrinkResult {
 impl ShrinkResult {
     /// Returns the contents of the file of the smallest scenario.
     pub(crate) fn to_json(&self) -> String {
-        let file =
-            ScenarioFile { scenario: self.after.scenario.clone(), anchors: Some(self.anchors.clone()) };
+        let file = ScenarioFile {
+            scenario: self.after.scenario.clone(),
+            anchors: Some(self.anchors.clone()),
+            found: self.found.clone(),
+        };
         let program = self.subject.to_saved_program();
         format_new_file(file.to_concise_document(), program.as_ref())
     }
@@ -144,6 +149,7 @@ pub(crate) fn search(
     let ObservedRun { explicit, summary: before } = &observed;
     let is_unchecked = failing.is_repeatable.is_none();
     let mut is_repeatable = failing.is_repeatable.unwrap_or(true);
+    let earlier_lengths = failing.found_lengths.clone();
     let failing = &explicit.scenario;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
     let reference = default.map(|entry| (entry.protocol, entry.name));
@@ -189,6 +195,10 @@ pub(crate) fn search(
     let mut smallest = with_identity(note_origin(&scenario, failing, &fingerprint), &after);
     smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
 
+    let anchors = find_anchors(protocol, &smallest, after.programs.anchors.as_deref());
+    let lengths = list_found_lengths(failing, &smallest, earlier_lengths);
+    let found = FoundRun { lengths, ..to_found_run(&smallest, &after) };
+
     let mut timeline = timeline;
     let mut needs = Vec::new();
     // The result is much cheaper to check for determinism than the original.
@@ -210,10 +220,15 @@ pub(crate) fn search(
         }
     };
     let list_needs = || {
-        if !interrupt.is_set() {
-            needs = list_needed_variation(protocol, &smallest, &after);
-            needs.extend(list_needed_settings(protocol, &smallest, &after, end));
-        }
+        let run = SmallestRun {
+            protocol,
+            scenario: &smallest,
+            summary: &after,
+            anchors: &anchors,
+            original: failing,
+            found: &found,
+        };
+        needs = run.list_needs(end, interrupt);
     };
     let threads = if subject.program.is_some() { jobs } else { 1 };
     run_side_by_side(threads, vec![Box::new(complete_timeline), Box::new(repeat), Box::new(list_needs)]);
@@ -226,7 +241,8 @@ pub(crate) fn search(
     let mut result = ShrinkResult {
         subject,
         needs,
-        anchors: find_anchors(protocol, &smallest, after.programs.anchors.as_deref()),
+        anchors,
+        found,
         rerun_command: run_command(protocol, &smallest, &file),
         program_options: protocol.arguments().to_owned(),
         continue_command: (end != SearchEnd::Finished)

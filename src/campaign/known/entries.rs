@@ -3,19 +3,26 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{Fingerprint, ProblemKind, list_problem_kinds};
+use rumormill_core::internal::{Fingerprint, ProblemKind, WrongWrites, list_problem_kinds};
 use serde_json::json;
 
+use crate::base::hash::IndexSet;
+use crate::base::id::NodeId;
 use crate::base::text::printable;
-use crate::deployment::{Deployment, KnownFailure, Pattern};
-use crate::report::failures::{FIRST_ANSWER_HEADING, find_logged_error, is_of_check};
+use crate::deployment::{Demand, Deployment, KnownFailure, Pattern};
+use crate::report::error_lines::exit_cause;
+use crate::report::failures::{
+    FIRST_ANSWER_HEADING, SERVER_EXITED, find_logged_error, is_of_check, list_failed_servers,
+};
 use crate::results::reach::FaultGroup;
 use crate::results::tally::Cause;
 use crate::run::Summary;
 use crate::scenario::document::{ScenarioError, nearest};
+use crate::subject::Subject;
 use crate::workload::{Problem, problem_title};
 
-/// Returns an error for the first entry whose `failure` is neither a check nor a kind of problem.
+/// Returns an error for the first entry whose `failure` is neither a check nor a kind of problem, or cannot
+/// have its `requests` or its `role`.
 pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> {
     let mut kinds = list_problem_kinds();
     #[cfg(unix)]
@@ -25,9 +32,18 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
     let titles = kinds.iter().map(|kind| problem_title(kind));
     let names = Vec::from_iter(checks.iter().copied().chain(titles));
 
-    for (index, KnownFailure { failure, .. }) in deployment.known.iter().enumerate() {
+    for (index, KnownFailure { failure, requests, role, .. }) in deployment.known.iter().enumerate() {
         let is_check = checks.contains(&to_check_name(failure));
+        if is_check && role.is_some() {
+            let text = "the failure of a check has no role; remove this key";
+            return Err(ScenarioError::at(format!("known.{index}.role"), text));
+        }
         if is_check || names.contains(&failure.as_str()) || kinds.contains(failure) {
+            if requests.is_some() && list_undone_symptoms(deployment, failure).is_empty() {
+                let text =
+                    "only a check with `once_in` or `latest_in` knows its requests; use `text` instead";
+                return Err(ScenarioError::at(format!("known.{index}.requests"), text));
+            }
             continue;
         }
         let advice = match nearest(to_check_name(failure), &names) {
@@ -45,12 +61,29 @@ fn to_check_name(name: &str) -> &str {
     name.strip_prefix(&ProblemKind::Check.with_detail("")).unwrap_or(name)
 }
 
-/// Returns whether a problem has the name and the text of an entry.
+/// Returns the symptoms that a check shows if a change is undone: a write, or the delete that follows it.
+fn list_undone_symptoms(deployment: &Deployment, name: &str) -> &'static [&'static str] {
+    match deployment.checks.get(to_check_name(name)).map(|check| &check.demand) {
+        Some(Demand::OnceIn { .. }) => &["write is lost", "deleted write is back"],
+        Some(Demand::LatestIn { .. }) => &["update is lost", "deleted write is back"],
+        Some(Demand::Nothing | Demand::Prints(_)) | None => &[],
+    }
+}
+
+/// Returns the role of these nodes, if they all have the same.
+fn find_role<'a>(deployment: &'a Deployment, nodes: &[NodeId]) -> Option<&'a str> {
+    let role = deployment.role_of(*nodes.first()?);
+    nodes.iter().all(|node| deployment.role_of(*node) == role).then(|| deployment.role_name(role))
+}
+
+/// Returns whether all keys of an entry but `needs` fit a part of a problem, or else the whole problem.
+/// An entry with `requests` describes only parts, and any other only whole problems.
 pub(super) fn is_described(
     deployment: &Deployment,
     entry: &KnownFailure,
     summary: &Summary,
     problem: &Problem,
+    part: Option<&WrongWrites>,
 ) -> bool {
     let check = to_check_name(&entry.failure);
     let has_name = if deployment.checks.contains_key(check) {
@@ -58,7 +91,17 @@ pub(super) fn is_described(
     } else {
         entry.failure == problem.kind || entry.failure == problem.title()
     };
-    has_name && entry.text.as_ref().is_none_or(|pattern| has_text(deployment, pattern, summary, problem))
+    let has_request = match (&entry.requests, part) {
+        (Some(requests), Some(part)) => requests.contains(&part.request),
+        (None, None) => true,
+        (Some(_), None) | (None, Some(_)) => false,
+    };
+    let role = find_role(deployment, list_failed_servers(summary, problem));
+    let identity = part.map(|part| part.symptom).or(summary.programs.identity_of(&problem.kind));
+    has_name
+        && has_request
+        && (entry.role.is_none() || entry.role.as_deref() == role)
+        && entry.text.as_ref().is_none_or(|pattern| has_text(deployment, pattern, summary, problem, identity))
 }
 
 fn has_text(
@@ -66,10 +109,11 @@ fn has_text(
     Pattern(pattern): &Pattern,
     summary: &Summary,
     problem: &Problem,
+    identity: Option<&str>,
 ) -> bool {
     // The identity of a forbidden line is a pattern, of which a part may stand for another line.
     let is_whole = |words: &str| pattern.find(words).is_some_and(|found| found.as_str() == words);
-    if pattern.is_match(&problem.text) || summary.programs.identity_of(&problem.kind).is_some_and(is_whole) {
+    if pattern.is_match(&problem.text) || identity.is_some_and(is_whole) {
         return true;
     }
 
@@ -79,35 +123,76 @@ fn has_text(
     let mut lines = quotes.iter().flat_map(|quote| &quote.lines);
     if is_of_check(problem) {
         lines.any(|line| pattern.is_match(line))
-    } else if is_forbidden_line(problem) {
-        let forbidden = lines.find(|line| deployment.logs.never.iter().any(|never| never.0.is_match(line)));
-        forbidden.is_some_and(|line| pattern.is_match(line))
+    } else if is_forbidden_line(&problem.kind) {
+        find_forbidden_line(deployment, lines).is_some_and(|line| pattern.is_match(line))
     } else {
         find_logged_error(summary, problem).is_some_and(|error| pattern.is_match(&error))
     }
 }
 
-fn is_forbidden_line(problem: &Problem) -> bool {
+fn is_forbidden_line(kind: &str) -> bool {
     #[cfg(unix)]
-    return problem.kind == crate::process::ViolationKind::ForbiddenLine.id();
+    return kind == crate::process::ViolationKind::ForbiddenLine.id();
     #[cfg(not(unix))]
-    return problem.kind.is_empty();
+    return kind.is_empty();
 }
 
-/// Returns the entry that accepts a failure with these faults, as TOML. No entry accepts a missed bound.
-pub(crate) fn format_entry(cause: &Cause, faults: &BTreeSet<FaultGroup>) -> Option<String> {
+fn find_forbidden_line<'a>(
+    deployment: &Deployment,
+    mut lines: impl Iterator<Item = &'a String>,
+) -> Option<&'a String> {
+    lines.find(|line| deployment.logs.never.iter().any(|never| never.0.is_match(line)))
+}
+
+/// Returns the entry that accepts a failure with these faults, as TOML.
+/// There is none without a system file, or for a missed bound.
+pub(crate) fn format_entry(subject: Subject, cause: &Cause, faults: &BTreeSet<FaultGroup>) -> Option<String> {
+    let deployment = subject.system_file()?;
     if matches!(Fingerprint::parse(&cause.identity), Some(Fingerprint::Bound { .. })) {
         return None;
     }
 
     let mut entry = format!("[[known]]\nfailure = {}\n", json!(to_check_name(&cause.title)));
-    let keys = Vec::from_iter(faults.iter().map(|group| json!(group.key()).to_string()));
-    entry += &format!("needs = [{}]\n", keys.join(", "));
-    let of_words = cause.words.as_deref().map(regex_lite::escape);
-    if let Some(pattern) = of_words.or_else(|| to_pattern(cause.exit_error.as_deref()?)) {
+    if deployment.roles.len() > 1
+        && let Some(role) = find_role(deployment, &cause.servers)
+    {
+        entry += &format!("role = {}\n", json!(role));
+    }
+    let requests = BTreeSet::from_iter(cause.wrong_writes.iter().map(|writes| writes.request.as_str()));
+    if requests.iter().any(|request| !request.is_empty()) {
+        entry += &format!("requests = {}\n", format_list(requests));
+    }
+    entry += &format!("needs = {}\n", format_list(faults.iter().map(|group| group.key())));
+    if let Some(pattern) = choose_text(deployment, cause, faults) {
         entry += &format!("text = {}\n", json!(pattern));
     }
     Some(entry + "because = \"Say why you accept it.\"\n")
+}
+
+fn format_list<'a>(items: impl IntoIterator<Item = &'a str>) -> String {
+    format!("[{}]", Vec::from_iter(items.into_iter().map(|item| json!(item).to_string())).join(", "))
+}
+
+/// Returns the `text` of a new entry: the symptoms of its writes, the line of its log, or its identity.
+fn choose_text(deployment: &Deployment, cause: &Cause, faults: &BTreeSet<FaultGroup>) -> Option<String> {
+    let mut symptoms = IndexSet::from_iter(cause.wrong_writes.iter().map(|writes| writes.symptom));
+    // Chance decides which change a fault undoes. Without a fault, each symptom has a cause of its own.
+    let undone = list_undone_symptoms(deployment, &cause.title);
+    if !faults.is_empty() && undone.iter().any(|symptom| symptoms.contains(symptom)) {
+        symptoms = undone.iter().copied().chain(symptoms).collect();
+    }
+    if !symptoms.is_empty() {
+        return Some(Vec::from_iter(symptoms).join("|"));
+    }
+
+    let line = if is_forbidden_line(&cause.kind) {
+        find_forbidden_line(deployment, cause.log.iter()).cloned()
+    } else if cause.kind == SERVER_EXITED {
+        exit_cause(&cause.log)
+    } else {
+        None
+    };
+    line.as_deref().and_then(to_pattern).or_else(|| cause.words.as_deref().map(regex_lite::escape))
 }
 
 /// Returns a pattern for a line of a log, in which words with digits may differ, as times and ids do.

@@ -91,13 +91,21 @@ pub(super) fn end_of(fault: &Fault) -> Option<Time> {
     fault.lasts.filter(|span| *span != Span::FOREVER).map(|span| fault.at + span)
 }
 
+fn read_workload(scenario: &Scenario) -> Document {
+    Document::parse("the workload", &scenario.workload.config.0).expect("its settings were read before")
+}
+
+/// Returns the time at which the storm ends, if the workload has a time limit.
+pub(super) fn find_storm_end(scenario: &Scenario) -> Option<Time> {
+    let time_limit = read_workload(scenario).get::<Span>("time_limit")?.ok()?;
+    Some(Time::ZERO + scenario.warmup + time_limit)
+}
+
 /// Lets the storm end at the time that `new_end` returns for its present end, if that is later.
 pub(super) fn extend_storm(scenario: &mut Scenario, new_end: impl FnOnce(Time) -> Time) {
-    let mut settings =
-        Document::parse("the workload", &scenario.workload.config.0).expect("its settings were read before");
-    let Some(Ok(time_limit)) = settings.get::<Span>("time_limit") else { return };
-    let end = Time::ZERO + scenario.warmup + time_limit;
-    let time_limit = time_limit + new_end(end).since(end);
+    let Some(end) = find_storm_end(scenario) else { return };
+    let time_limit = new_end(end).max(end).since(Time::ZERO + scenario.warmup);
+    let mut settings = read_workload(scenario);
     settings.set(&format!("time_limit={time_limit}")).expect("settings are an object");
     scenario.workload.config = Raw(settings.root().json());
 }

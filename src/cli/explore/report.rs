@@ -143,8 +143,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario, terminal:
     let timeline = record_timeline(protocol, &scenario, &summary).unwrap_or_default();
     let [plain_diagram, diagram] =
         [Terminal::PIPE, terminal].map(|terminal| terminal.draw_diagram(&timeline, &summary, DIAGRAM_LINES));
-    let anchors = summary.programs.anchors.as_deref();
-    let saved = save::save_failing_scenario(scope.loaded.subject(), &scenario, anchors).map(|path| {
+    let saved = save::save_failing_scenario(scope.loaded.subject(), &scenario, Some(&summary)).map(|path| {
         let path = path.display().to_string();
         let replay = run_command(protocol, &scenario, &shell_word(&path));
         (path, replay)

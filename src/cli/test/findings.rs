@@ -55,7 +55,7 @@ impl VirtualTest<'_> {
         }
         let mut screen = Screen::new(self.terminal);
         for failure in sorted.failures() {
-            if let Some(entry) = to_entry(failure) {
+            if let Some(entry) = to_entry(self.loaded.subject(), failure) {
                 add_entry(&mut screen, &format!("`{}`", to_cause(failure).title), &entry);
             }
         }
@@ -67,8 +67,8 @@ fn to_cause(failure: &ScenarioRun) -> Cause {
     Cause::of_failure(&failure.scenario, &failure.summary)
 }
 
-fn to_entry(failure: &ScenarioRun) -> Option<String> {
-    format_entry(&to_cause(failure), &list_effective_groups(&failure.scenario, &failure.summary))
+fn to_entry(subject: Subject, failure: &ScenarioRun) -> Option<String> {
+    format_entry(subject, &to_cause(failure), &list_effective_groups(&failure.scenario, &failure.summary))
 }
 
 /// Returns rows for what the summary of the first failure does not show, because controls have found it.
@@ -96,10 +96,10 @@ pub(super) fn to_json(findings: Vec<Value>, known: &KnownTally) -> Value {
 }
 
 /// Returns the new failures of a run, as JSON.
-pub(super) fn list_as_json(sorted: &SortedRun) -> Vec<Value> {
+pub(super) fn list_as_json(subject: Subject, sorted: &SortedRun) -> Vec<Value> {
     let to_json = |failure| {
         let Cause { identity, title, message, .. } = to_cause(failure);
-        json!({ "kind": title, "identity": identity, "message": message, "accept": to_entry(failure) })
+        json!({ "kind": title, "identity": identity, "message": message, "accept": to_entry(subject, failure) })
     };
     sorted.failures().map(to_json).collect()
 }

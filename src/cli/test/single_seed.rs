@@ -124,7 +124,10 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     if args.json {
         let mut json = follow_up.add_to_json(&report.json(args.check_determinism.then_some(true)));
         if scenario.system.is_some() {
-            json = extend_json(&json, &findings::to_json(findings::list_as_json(&sorted), &sorted.known));
+            json = extend_json(
+                &json,
+                &findings::to_json(findings::list_as_json(subject, &sorted), &sorted.known),
+            );
         }
         print(out, &json)?;
     }

@@ -3,7 +3,9 @@
 //!
 //! This module starts nothing. It also decides when such a check has had nothing to judge.
 
-use rumormill_core::internal::ProblemKind;
+use std::collections::BTreeSet;
+
+use rumormill_core::internal::{ProblemKind, WrongWrites};
 
 use super::checks::Checks;
 use super::http_errors::describe_http_error;
@@ -44,6 +46,8 @@ pub(super) struct Mismatch {
     pub(super) text: String,
     /// Words that are the same for the same mismatch in another run.
     pub(super) identity: &'static str,
+    /// All wrong writes, of which the text names only the first.
+    pub(super) wrong_writes: BTreeSet<WrongWrites>,
     /// The positions in the history of the operations that show it.
     pub(super) cited: Vec<usize>,
     pub(super) outlook: Outlook,
@@ -263,12 +267,19 @@ fn to_failure(
     nodes: Vec<NodeId>,
 ) -> Box<CheckFailure> {
     match objection {
-        Objection::Mismatch(Mismatch { mut text, identity, cited, outlook }) => {
+        Objection::Mismatch(Mismatch { mut text, identity, wrong_writes, cited, outlook }) => {
             if let Some(command) = check.command() {
                 text += &format!(". The check runs `{}`", shorten(&to_one_line(command)));
             }
             let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), printable(&text));
-            Box::new(CheckFailure { problem, identity: identity.to_owned(), cited, nodes, outlook })
+            Box::new(CheckFailure {
+                problem,
+                identity: identity.to_owned(),
+                wrong_writes,
+                cited,
+                nodes,
+                outlook,
+            })
         }
         Objection::Unclear { mut text, advice, outlook } => {
             if !advice.is_empty() {
@@ -279,6 +290,7 @@ fn to_failure(
             Box::new(CheckFailure {
                 problem,
                 identity: printable(name),
+                wrong_writes: BTreeSet::new(),
                 cited: Vec::new(),
                 nodes: Vec::new(),
                 outlook,

@@ -39,7 +39,15 @@ impl Registers<'_> {
                 keys.push(&write.key);
             }
         }
-        keys.into_iter().find_map(|key| self.judge_key(key))
+
+        let mut objections = keys.into_iter().filter_map(|key| self.judge_key(key));
+        let mut first = objections.next()?;
+        for other in objections {
+            if let (Objection::Mismatch(first), Objection::Mismatch(other)) = (&mut first, other) {
+                first.wrong_writes.extend(other.wrong_writes);
+            }
+        }
+        Some(first)
     }
 
     fn judge_key(&self, key: &Option<Value>) -> Option<Objection> {
@@ -72,9 +80,11 @@ impl Registers<'_> {
                 });
             }
             let cited = vec![find_write(first).position, find_write(second).position];
+            let identity = "key has two values";
             return Some(Objection::Mismatch(Mismatch {
                 text,
-                identity: "key has two values",
+                identity,
+                wrong_writes: [first, second].map(|id| find_write(id).to_wrong(identity)).into(),
                 cited,
                 outlook: Outlook::Lagging,
             }));
@@ -112,7 +122,9 @@ impl Registers<'_> {
         };
         let mut cited = Vec::from_iter(last.map(|(position, _)| *position));
         cited.extend(shown.map(|write| write.position).filter(|position| !cited.contains(position)));
-        Some(Objection::Mismatch(Mismatch { text, identity, cited, outlook: Outlook::Lagging }))
+        let lost = writes.iter().find(|write| cited.first() == Some(&write.position));
+        let wrong_writes = lost.or(shown).map(|write| write.to_wrong(identity)).into_iter().collect();
+        Some(Objection::Mismatch(Mismatch { text, identity, wrong_writes, cited, outlook: Outlook::Lagging }))
     }
 
     /// Returns what a write does to its register, each time with its position in the history.

@@ -48,6 +48,17 @@ enum Flaw {
     Returned,
 }
 
+impl Flaw {
+    fn to_identity(self) -> &'static str {
+        match self {
+            Flaw::Lost => "write is lost",
+            Flaw::Repeated => "write is repeated",
+            Flaw::Unexpected => "failed write is stored",
+            Flaw::Returned => "deleted write is back",
+        }
+    }
+}
+
 impl Comparison<'_> {
     /// Describes the first write that has a wrong number of records.
     pub(super) fn find_objection(&self) -> Option<Objection> {
@@ -57,15 +68,11 @@ impl Comparison<'_> {
         let (write, flaw) = writes.values().find_map(|write| Some((write, find_flaw(write, &counts)?)))?;
 
         let (name, listing) = (shorten(&write.id), self.listing);
-        let (identity, mut text) = match flaw {
-            Flaw::Lost => ("write is lost", format!("{name} was acknowledged, but is not in {listing}")),
-            Flaw::Repeated => {
-                ("write is repeated", format!("{name} is {} times in {listing}", counts[&*write.id]))
-            }
-            Flaw::Unexpected => {
-                ("failed write is stored", format!("{name} was refused, but is in {listing}"))
-            }
-            Flaw::Returned => ("deleted write is back", format!("{name} was deleted, but is in {listing}")),
+        let mut text = match flaw {
+            Flaw::Lost => format!("{name} was acknowledged, but is not in {listing}"),
+            Flaw::Repeated => format!("{name} is {} times in {listing}", counts[&*write.id]),
+            Flaw::Unexpected => format!("{name} was refused, but is in {listing}"),
+            Flaw::Returned => format!("{name} was deleted, but is in {listing}"),
         };
         let outlook = match flaw {
             Flaw::Lost | Flaw::Returned => Outlook::Lagging,
@@ -116,7 +123,17 @@ impl Comparison<'_> {
             }
             text += &self.explain_loss(write, &listed, &peers);
         }
-        Some(Objection::Mismatch(Mismatch { text, identity, cited: vec![write.position], outlook }))
+
+        let to_wrong = |write: &Write| Some(write.to_wrong(find_flaw(write, &counts)?.to_identity()));
+        let wrong_writes = writes.values().filter_map(to_wrong).collect();
+        let identity = flaw.to_identity();
+        Some(Objection::Mismatch(Mismatch {
+            text,
+            identity,
+            wrong_writes,
+            cited: vec![write.position],
+            outlook,
+        }))
     }
 
     /// Returns one write for each id.

@@ -2,6 +2,7 @@
 //!
 //! This module knows no listing.
 
+use rumormill_core::internal::WrongWrites;
 use serde_json::Value;
 
 use crate::deployment::http::{
@@ -115,6 +116,12 @@ fn to_write(
 pub(super) fn to_write_kind(steps: &[(&str, &str)]) -> String {
     let kinds = steps.iter().filter(|(_, method)| is_write(method)).map(|(kind, _)| *kind);
     Vec::from_iter(kinds).join(KIND_SEPARATOR)
+}
+
+impl Write {
+    pub(super) fn to_wrong(&self, symptom: &'static str) -> WrongWrites {
+        WrongWrites { symptom, request: self.kind.clone() }
+    }
 }
 
 impl Fate {

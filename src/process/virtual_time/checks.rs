@@ -1,7 +1,11 @@
 //! The last steps of a run of servers: its final requests, and the examination by checks and probes that
 //! follows.
 
-use rumormill_core::internal::{EndedCluster, PastFaults, ProblemKind, Recovery, WarningKind, WarningTopic};
+use std::collections::BTreeSet;
+
+use rumormill_core::internal::{
+    EndedCluster, PastFaults, ProblemKind, Recovery, WarningKind, WarningTopic, WrongWrites, set_wrong_writes,
+};
 
 use super::nodes::{SharedRunState, Warnings};
 use super::patience::Patience;
@@ -83,6 +87,7 @@ pub(crate) struct CheckFailure {
     /// What tells this failure from others of its kind, and is the same in each run that has it.
     /// It may be empty.
     pub(crate) identity: String,
+    pub(crate) wrong_writes: BTreeSet<WrongWrites>,
     /// The positions in the history of the operations that prove it.
     pub(crate) cited: Vec<usize>,
     pub(crate) nodes: Vec<NodeId>,
@@ -275,6 +280,7 @@ impl EndedRun<'_> {
             let failure = CheckFailure {
                 problem: Problem::new(ProblemKind::Silent, text),
                 identity: String::new(),
+                wrong_writes: BTreeSet::new(),
                 cited: Vec::new(),
                 nodes: unready,
                 outlook: Outlook::Final,
@@ -306,7 +312,7 @@ impl EndedRun<'_> {
     }
 
     fn to_problem(&self, timed: TimedFailure, cluster: &Cluster<'_>) -> (Problem, Evidence) {
-        let CheckFailure { problem, identity, cited, nodes, .. } = timed.failure;
+        let CheckFailure { problem, identity, wrong_writes, cited, nodes, .. } = timed.failure;
         let history = cluster.history();
         let known_count = history.partition_point(|entry| entry.invoked.at <= timed.at);
         let mut evidence = self.judge.cite(&history[..known_count], &cited, nodes, timed.at);
@@ -321,6 +327,7 @@ impl EndedRun<'_> {
         }
 
         self.state.lock().run().incidents.set_identity(&problem.kind, identity);
+        set_wrong_writes(&mut self.state.lock().run().incidents, &problem.kind, wrong_writes);
         (problem, evidence)
     }
 }

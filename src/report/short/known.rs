@@ -20,7 +20,9 @@ impl CountedEntry {
             Some(names) => format!("needs {}", names.join(", ")),
         };
         let text = self.text.as_ref().map_or_else(String::new, |text| format!("text '{text}'"));
-        join_facts([&self.failure, &needs, &text])
+        let requests = Vec::from_iter(self.requests.iter().flatten().map(|request| format!("`{request}`")));
+        let role = self.role.as_ref().map_or_else(String::new, |role| format!("role {role}"));
+        join_facts([&self.failure, &role, &requests.join(", "), &needs, &text])
     }
 }
 

@@ -33,6 +33,10 @@ pub(crate) struct CountedEntry {
     pub(crate) failure: String,
     pub(crate) needs: Option<Vec<String>>,
     pub(crate) text: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) requests: Option<Vec<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) role: Option<String>,
     pub(crate) because: String,
     pub(crate) runs: u64,
     /// The first of these runs.
@@ -54,6 +58,8 @@ impl KnownTally {
             failure: entry.failure.clone(),
             needs: entry.needs.clone(),
             text: entry.text.as_ref().map(|pattern| pattern.0.as_str().to_owned()),
+            requests: entry.requests.clone(),
+            role: entry.role.clone(),
             because: entry.because.clone(),
             runs: 0,
             first: None,

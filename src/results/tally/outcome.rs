@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use rumormill_core::internal::{
-    FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects, list_untried_paths,
+    FaultCoverage, FaultEffect, WarningKind, WrongWrites, fault_coverage, fault_effects, list_untried_paths,
+    list_wrong_writes,
 };
 
 use super::KnownTally;
 use crate::base::hash::IndexMap;
-use crate::report::failures::{SERVER_EXITED, find_logged_error};
+use crate::base::id::NodeId;
+use crate::report::failures::list_failed_servers;
 use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
 use crate::results::reach::FaultGroup;
@@ -48,8 +50,11 @@ pub(crate) struct Cause {
     pub(crate) words: Option<String>,
     /// The kind of the first problem. It is empty for a missed bound.
     pub(crate) kind: String,
-    /// The error in the log of a server that has exited.
-    pub(crate) exit_error: Option<String>,
+    /// The first log that is quoted with it.
+    pub(crate) log: Vec<String>,
+    /// The servers that have failed by themselves, as by an exit.
+    pub(crate) servers: Vec<NodeId>,
+    pub(crate) wrong_writes: BTreeSet<WrongWrites>,
     pub(crate) message: String,
 }
 
@@ -58,14 +63,18 @@ impl Cause {
     pub(crate) fn of_failure(scenario: &Scenario, summary: &Summary) -> Cause {
         let report = Report::new(scenario, summary, Overridden::Yes, "");
         let problem = summary.problems.first();
-        let exit = problem.filter(|problem| problem.kind == SERVER_EXITED);
+        let quote = problem.and_then(|problem| summary.programs.quotes_of(problem).first().copied());
         let words = problem.and_then(|problem| summary.programs.identity_of(&problem.kind));
         Cause {
             identity: summary.fingerprint(scenario).unwrap_or_default(),
             title: report.name_problem(),
             words: words.map(str::to_owned),
             kind: problem.map(|problem| problem.kind.to_string()).unwrap_or_default(),
-            exit_error: exit.and_then(|problem| find_logged_error(summary, problem)),
+            log: quote.map(|quote| quote.lines.clone()).unwrap_or_default(),
+            servers: problem
+                .map(|problem| list_failed_servers(summary, problem).to_vec())
+                .unwrap_or_default(),
+            wrong_writes: problem.map(|problem| list_wrong_writes(summary, problem)).unwrap_or_default(),
             message: report.describe_cause(),
         }
     }

@@ -202,6 +202,60 @@ fn a_text_is_compared_with_the_error_of_an_exit_and_the_printed_entry_has_it() {
     assert_says(&test_crash(&workspace, "stale-lock", ""), 1, &["text = \"fatal: the lock file exists\""]);
 }
 
+/// Returns the entry that `test --json` has printed for its first failure.
+fn to_entry(output: &CommandOutput) -> String {
+    output.json()["findings"][0]["accept"].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn a_printed_entry_accepts_no_other_type_of_request_even_in_the_same_run() {
+    let Some(workspace) = service("") else { return };
+    let file = FILE.replace("'POST /$ID'", "'POST /a/$ID', 'POST /b/$ID'");
+    let test = |entries: &str, bugs: &str| {
+        workspace.write("rumormill.toml", format!("{file}{entries}"));
+        run(&workspace, &format!("test --time-limit 2 --rate 8 --env BUGS={bugs} --json"))
+    };
+    let [a, b] = ["forgets=a", "forgets=b"].map(|bug| to_entry(&test("", bug)));
+    assert!(a.contains(r#"requests = ["POST /a/$ID"]"#) && a.contains(r#"text = "write is lost""#), "{a}");
+
+    let both = "forgets=a,forgets=b";
+    assert_eq!([test(&a, "forgets=a"), test(&a, "forgets=b")].map(|output| output.code), [0, 1]);
+    assert_eq!([test(&a, both), test(&b, both), test(&(a + &b), both)].map(|output| output.code), [1, 1, 0]);
+}
+
+#[test]
+fn a_printed_entry_accepts_a_lost_write_and_a_lost_delete() {
+    let Some(workspace) = service("") else { return };
+    let entry = to_entry(&test_crash(&workspace, "unsynced", "--json"));
+    let file = FILE.replace("'POST /$ID'", "['POST /$ID', 'DELETE /$ID']");
+    workspace.write("rumormill.toml", format!("{file}{entry}"));
+    let output = test_crash(&workspace, "revives", "");
+    assert_says(&output, 0, &["1 run had a known failure", "was deleted, but is in"]);
+}
+
+#[test]
+fn a_printed_entry_accepts_no_other_role_and_no_other_line() {
+    let Some(workspace) = service("") else { return };
+    let test = |entry: &str, role: &str, line: &str| {
+        let server = |name| {
+            if name == role { format!("sleep 0.5; echo {line}; sleep 99") } else { "sleep 99".to_owned() }
+        };
+        let [db, cache] = ["db", "cache"]
+            .map(|name| format!("roles.{name} = {{ run = '{}', ready = 'true' }}", server(name)));
+        workspace.write(
+            "rumormill.toml",
+            format!("logs.never = ['ERROR']\n{db}\n{cache}\n{FILE}{entry}")
+                .replace("http = 80", "http = 80, talk_to = 'app'"),
+        );
+        run(&workspace, "test --time-limit 1 --json")
+    };
+    let entry = to_entry(&test("", "db", "ERROR page 7 is torn"));
+    assert_eq!(test(&entry, "db", "ERROR page 8 is torn").json()["known_runs"], 1, "{entry}");
+    for (role, line) in [("cache", "ERROR page 7 is torn"), ("db", "ERROR out of memory")] {
+        assert_eq!(test(&entry, role, line).code, 1, "{entry}");
+    }
+}
+
 #[test]
 fn a_text_is_not_compared_with_what_a_check_said_at_first() {
     let check = "a = 'test -e /tmp/asked && echo lost || echo early; touch /tmp/asked; false'\n";
@@ -277,6 +331,10 @@ fn a_wrong_entry_gets_an_error_with_its_line() {
         ("failure = 'jobs'\nneeds = ['swarm']\nbecause = 'x'", 10, "unknown fault `swarm`"),
         ("failure = 'jobs'\ntext = '(a'\nbecause = 'x'", 10, "not a regular expression"),
         ("failure = 'jobs'\ntext = '.*'\nbecause = 'x'", 10, "needs no text to match"),
+        ("failure = 'jobs'\nrequests = []\nbecause = 'x'", 10, "name a type of request"),
+        ("failure = 'health'\nrequests = ['GET /']\nbecause = 'x'", 10, "only a check with `once_in`"),
+        ("failure = 'jobs'\nrole = 'app'\nbecause = 'x'", 10, "has no role"),
+        ("failure = 'server exited'\nrole = 'ap'\nbecause = 'x'", 10, "did you mean `app`?"),
         ("failure = 'jobs'\nbecause = ' '", 10, "say why"),
         ("failure = 'jobs'\nneed = ['kill']\nbecause = 'x'", 10, "did you mean `needs`?"),
         ("failure = 'jobs'", 8, "`because`"),

@@ -3,6 +3,7 @@
 use support::{CommandOutput, Workspace};
 
 mod early_stop;
+mod found_runs;
 mod guide;
 mod neighbours;
 mod regress;

@@ -1,6 +1,6 @@
 //! What went wrong with the processes of external programs in a run, as data for reports.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Summary;
 use super::hang::Hang;
@@ -58,6 +58,27 @@ pub struct ProgramIncidents {
     identities: BTreeMap<String, String>,
     /// For each quote of a check, by its position, the kind of that check's problem.
     quoted_checks: BTreeMap<usize, String>,
+    /// For the kind of each check's problem, all wrong writes. The problem names only the first.
+    wrong_writes: BTreeMap<String, BTreeSet<WrongWrites>>,
+}
+
+/// The writes of one type of request that a check has found to be wrong in one way.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WrongWrites {
+    /// The identity that the check's problem has if these come first, such as "write is lost".
+    pub symptom: &'static str,
+    /// The type of the request.
+    pub request: String,
+}
+
+/// Records the wrong writes behind the problem of this kind. Only the first record for a kind counts.
+pub fn set_wrong_writes(incidents: &mut ProgramIncidents, kind: &str, writes: BTreeSet<WrongWrites>) {
+    incidents.wrong_writes.entry(kind.to_owned()).or_insert(writes);
+}
+
+/// Returns the wrong writes behind a problem. Only a check with `once_in` or `latest_in` has any.
+pub fn list_wrong_writes(summary: &Summary, problem: &Problem) -> BTreeSet<WrongWrites> {
+    summary.programs.wrong_writes.get(&*problem.kind).cloned().unwrap_or_default()
 }
 
 /// Gossip without repairs: each node sends a new value once, to peers that it draws at random.

@@ -275,6 +275,7 @@ impl Listing {
             // A smaller run must not get from too much to too little, which it may print only because it has
             // less data.
             identity: if is_excess(&lines, &expected) { "too much in the output" } else { "wrong output" },
+            wrong_writes: Default::default(),
             cited: Vec::from_iter(part.read),
             outlook: Outlook::Open,
         })
@@ -304,7 +305,13 @@ impl Listing {
         );
         let cited = ours.read.into_iter().chain(theirs.read).collect();
         Some((
-            Mismatch { text, identity: "the replicas differ", cited, outlook: Outlook::Open },
+            Mismatch {
+                text,
+                identity: "the replicas differ",
+                wrong_writes: Default::default(),
+                cited,
+                outlook: Outlook::Open,
+            },
             vec![first, second],
         ))
     }

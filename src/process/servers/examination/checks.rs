@@ -566,6 +566,7 @@ fn to_wrong_answer(
 
 fn to_failure(name: &str, text: String, identity: String, hosts: &[NodeId]) -> CheckFailure {
     CheckFailure {
+        wrong_writes: Default::default(),
         problem: Problem::new(ProblemKind::Check.with_detail(&printable(name)), text),
         identity,
         cited: Vec::new(),

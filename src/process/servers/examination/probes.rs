@@ -430,6 +430,7 @@ impl Examiner<'_, '_> {
         CheckFailure {
             problem: Problem::new(ViolationKind::NoLongerReady, format!("at the end of the run, {words}")),
             identity: format!("{} is not ready", self.deployment.role_name(self.deployment.role_of(node))),
+            wrong_writes: Default::default(),
             cited: Vec::new(),
             nodes: doubt.nodes.clone(),
             outlook: Outlook::Final,
@@ -517,6 +518,7 @@ impl Examiner<'_, '_> {
                 Severity::Warning | Severity::Failure => Problem::new(ProblemKind::Silent, text),
             },
             identity,
+            wrong_writes: Default::default(),
             cited: last_success.into_iter().chain([last]).map(|attempt| attempt.position).collect(),
             nodes: doubt.nodes.clone(),
             outlook: Outlook::Final,

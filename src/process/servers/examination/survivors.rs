@@ -49,6 +49,7 @@ impl StuckClient {
         CheckFailure {
             problem: Problem::new(ViolationKind::StuckClient, text),
             identity: String::new(),
+            wrong_writes: Default::default(),
             cited: Vec::from_iter(*cited),
             nodes: vec![*node],
             outlook: Outlook::Final,
