@@ -20,7 +20,9 @@ use crate::campaign::findings::save::{has_key, sanitize_file_name};
 use crate::campaign::known;
 use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
 use crate::registry::Protocols;
-use crate::report::commands::{MIN_SECRET_BYTES, program_path, set_secret_options, to_public_option};
+use crate::report::commands::{
+    MIN_GUESSED_SECRET_BYTES, MIN_SECRET_BYTES, program_path, set_secret_options, to_public_option,
+};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::maelstrom_timeout;
 
@@ -177,14 +179,17 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
 }
 
 /// Returns the values of the variables that templates use, and of those that `--env NAME` passes on.
-/// The latter are no secrets if they are paths of this machine, or if the file lists them in `[vary]`.
+/// The latter are no secrets if they are short or paths of this machine, or if the file lists them in `[vary]`.
 pub(super) fn list_secrets(deployment: &Deployment, options: &[String]) -> Vec<String> {
     let mut secrets = Vec::from_iter(deployment.clients.secrets.values().cloned());
     for name in options.iter().filter(|option| !option.contains('=')) {
         let Some(value) = read_variable(name) else { continue };
         let is_path = std::env::split_paths(&value).any(|path| path.is_absolute() && path.exists());
         let mut listed = deployment.vary.get(name).into_iter().flatten();
-        if !is_path && !listed.any(|listed| listed.to_string() == value) {
+        if value.len() >= MIN_GUESSED_SECRET_BYTES
+            && !is_path
+            && !listed.any(|listed| listed.to_string() == value)
+        {
             secrets.push(value);
         }
     }

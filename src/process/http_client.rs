@@ -347,6 +347,7 @@ impl Sender<'_> {
         } else if unless.is_some_and(|selector| response.select_all(selector).iter().any(is_present)) {
             Some(Objection::Unless)
         } else if purpose == Purpose::Load
+            && is_write(&request.method)
             && response.status < 300
             && unless.is_some_and(|selector| response.may_hide_value(selector))
         {

@@ -128,6 +128,15 @@ pub(crate) fn to_json(data: &impl super::Data) -> Json {
     catch_unwind(AssertUnwindSafe(convert)).unwrap_or_default()
 }
 
+/// Returns the number of plain values in a state, as a measure of its size.
+pub(crate) fn count_values(json: &Json) -> usize {
+    match json {
+        Json::Array(items) => items.iter().map(count_values).sum(),
+        Json::Object(fields) => fields.values().map(count_values).sum(),
+        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => 1,
+    }
+}
+
 /// A copy of what could be seen of a node.
 #[derive(Clone, Debug)]
 pub(crate) struct Snapshot {
@@ -138,21 +147,29 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Copies a node. What has not changed is shared with its previous copy.
-    pub(crate) fn new(node: &dyn Inspect, previous: Option<&Snapshot>) -> Snapshot {
-        let offered = node.to_offered();
-        let offered = match previous {
-            Some(previous) if *previous.offered == offered => previous.offered.clone(),
-            Some(_) | None => Arc::new(offered),
-        };
-        let old_durable = previous.and_then(|previous| previous.durable.clone());
-        let durable = node.to_changed_durable(old_durable.as_ref().map(|durable| durable.0));
-        Snapshot {
+    /// Copies a node. What has not changed is shared with its previous copy. The size of the rest is taken from
+    /// `room`, in values; once that is used up, the copy has the previous state.
+    pub(crate) fn new(node: &dyn Inspect, previous: Option<&Snapshot>, room: &mut usize) -> Snapshot {
+        let mut snapshot = Snapshot {
             role: node.role(),
-            offered,
-            durable: durable.map(Arc::new).or(old_durable),
+            offered: previous.map(|previous| previous.offered.clone()).unwrap_or_default(),
+            durable: previous.and_then(|previous| previous.durable.clone()),
             outputs: node.list_outputs(),
+        };
+        if *room == 0 && previous.is_some() {
+            return snapshot;
         }
+
+        let offered = node.to_offered();
+        if offered != *snapshot.offered {
+            *room = room.saturating_sub(count_values(&offered));
+            snapshot.offered = Arc::new(offered);
+        }
+        if let Some(durable) = node.to_changed_durable(snapshot.durable.as_ref().map(|durable| durable.0)) {
+            *room = room.saturating_sub(count_values(&durable.1));
+            snapshot.durable = Some(Arc::new(durable));
+        }
+        snapshot
     }
 }
 

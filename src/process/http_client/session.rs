@@ -7,13 +7,10 @@ use super::{HttpClient, Kept};
 use crate::deployment::http::selector::{SelectorKind, to_text};
 use crate::deployment::http::{Cause, HttpRequest, Objection, Selector, is_write};
 use crate::deployment::templates::NamedValue;
+use crate::report::commands::MIN_GUESSED_SECRET_BYTES;
 
 /// The last segments of paths that are login pages, without `-`, `_` and an extension.
 const LOGIN_WORDS: [&str; 3] = ["login", "logon", "signin"];
-
-/// Minimum length of a cookie that counts as a secret, in bytes.
-/// Shorter ones are settings, such as a language.
-const MIN_SECRET_COOKIE_BYTES: usize = 8;
 
 pub(super) struct Session<'a> {
     settings: &'a HttpClient,
@@ -95,9 +92,11 @@ impl<'a> Session<'a> {
     }
 
     pub(super) fn take_cookies(&mut self, response: &Response) {
+        let has_secrets = !self.settings.login.is_empty() || !self.settings.variables.is_empty();
         for cookie in response.list_cookies() {
             let value = cookie.value();
-            if value.len() >= MIN_SECRET_COOKIE_BYTES && self.cookies.find(cookie.name()) != Some(value) {
+            let is_secret = has_secrets && value.len() >= MIN_GUESSED_SECRET_BYTES;
+            if is_secret && self.cookies.find(cookie.name()) != Some(value) {
                 self.new_secrets.push(value.to_owned());
             }
             self.cookies.add(cookie, &response.path);

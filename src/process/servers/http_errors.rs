@@ -52,14 +52,14 @@ fn count_successes(entry: &Entry<Body, Body>) -> usize {
 }
 
 /// Returns whether the error of an operation shows a wrong template: a `keep` that has never found its value,
-/// or a request of a check that is always refused without any fault.
+/// an `unless` that could never read its body, or a request of a check that is always refused without any fault.
 fn is_wrong_template(
     site: &Site,
     entry: &Entry<Body, Body>,
     error: &HttpError,
     history: &[Entry<Body, Body>],
 ) -> bool {
-    let lacks_value = matches!(error.cause.objection(), Some(Objection::NoValue(_)));
+    let lacks_value = matches!(error.cause.objection(), Some(Objection::NoValue(_) | Objection::Unreadable));
     let is_refused_read = !site.has_faults()
         && error.is_refusal()
         && HttpRequest::from_json(&entry.request.text).is_some_and(|request| request.listing.is_some())

@@ -118,7 +118,7 @@ impl Comparison<'_> {
                 text += &format!(". It has only {} records from one end of the run", listed.len());
                 return Some(Objection::Unclear { text, advice: self.advise_on_pages(), outlook });
             }
-            if !self.has_faults && self.may_lack_page_zero(&flawed) {
+            if !self.has_faults && self.may_lack_page_zero(&listed, &flawed) {
                 return Some(Objection::Unclear { text, advice: PAGE_ZERO_ADVICE.to_owned(), outlook });
             }
             text += &self.explain_loss(write, &listed, &peers);
@@ -158,18 +158,23 @@ impl Comparison<'_> {
         merged
     }
 
-    /// Returns whether all lost writes came after the listed ones, or all before them.
+    /// Returns whether the listed writes may be the first of several pages.
     fn is_first_page(&self, listed: &[&Write], lost: &[&Write]) -> bool {
-        let has_one_before = |some: &[&Write], others: &[&Write]| {
-            let first_end = some.iter().map(|write| self.history[write.position].completed).min();
-            first_end < others.iter().map(|write| self.history[write.position].invoked).max()
-        };
         let is_of_listed_type = |write: &&Write| listed.iter().any(|other| other.kind == write.kind);
         self.may_have_more_pages
             && listed.len() >= MIN_IDS_FOR_ADVICE
             && lost.iter().all(is_of_listed_type)
             && lost.iter().any(|write| !write.is_final)
-            && !(has_one_before(listed, lost) && has_one_before(lost, listed))
+            && self.are_at_one_end(listed, lost)
+    }
+
+    /// Returns whether all lost writes came after the listed ones, or all before them.
+    fn are_at_one_end(&self, listed: &[&Write], lost: &[&Write]) -> bool {
+        let has_one_before = |some: &[&Write], others: &[&Write]| {
+            let first_end = some.iter().map(|write| self.history[write.position].completed).min();
+            first_end < others.iter().map(|write| self.history[write.position].invoked).max()
+        };
+        !(has_one_before(listed, lost) && has_one_before(lost, listed))
     }
 
     fn begins_with_page_one(&self) -> bool {
@@ -177,13 +182,17 @@ impl Comparison<'_> {
     }
 
     /// Returns whether the lost writes would make up a page before the first one that was read.
-    fn may_lack_page_zero(&self, lost: &[&Write]) -> bool {
+    fn may_lack_page_zero(&self, listed: &[&Write], lost: &[&Write]) -> bool {
         let Some(ids) = &self.check.layout.ids else { return false };
         let mut sizes = self.outputs.iter().map(|page| ids.select_records(page).len());
         let first_size = sizes.next().unwrap_or_default();
         // Only a page that another one follows shows the size of a full one.
         let is_full = sizes.next().is_some_and(|size| size > 0);
-        let is_one_page = if is_full { lost.len() == first_size } else { lost.len() >= first_size };
+        let is_one_page = if is_full {
+            lost.len() == first_size
+        } else {
+            lost.len() >= first_size && self.are_at_one_end(listed, lost)
+        };
         is_one_page && self.begins_with_page_one()
     }
 

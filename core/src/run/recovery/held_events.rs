@@ -12,6 +12,9 @@ use crate::sim::{Observer, TraceEvent};
 use crate::watch::trace::{FORMAT, Header, Tracer};
 use crate::watch::trace_reader::replay_trace;
 
+/// Maximum number of values in all states that are kept. Later changes are not seen.
+const MAX_STATE_VALUES: usize = 500_000;
+
 /// Events in the form of a trace. The default keeps nothing, for a run without observers.
 #[derive(Debug, Default)]
 pub struct HeldEvents {
@@ -23,6 +26,8 @@ pub struct HeldEvents {
 #[derive(Debug, Default)]
 struct HeldStates {
     input_count: usize,
+    /// The number of values that further states may have.
+    room: usize,
     /// The node after each handler, by the number of the handler's input.
     by_input: IndexMap<usize, (NodeId, Snapshot)>,
     /// The number of each node's latest input that has a snapshot.
@@ -49,7 +54,12 @@ impl HeldEvents {
 
     /// Begins to keep what this observer wants to see.
     pub(crate) fn for_observer(members: &Members, observer: &dyn Observer) -> HeldEvents {
-        HeldEvents { states: observer.wants_states().then(HeldStates::default), ..HeldEvents::new(members) }
+        HeldEvents {
+            states: observer
+                .wants_states()
+                .then(|| HeldStates { room: MAX_STATE_VALUES, ..HeldStates::default() }),
+            ..HeldEvents::new(members)
+        }
     }
 
     /// Returns the observer that keeps the events.
@@ -94,7 +104,7 @@ impl Observer for HeldEvents {
     fn see_state(&mut self, _: Time, node: NodeId, state: &InspectedState<'_>) {
         let Some(states) = &mut self.states else { return };
         let previous = states.latest.insert(node, states.input_count).map(|input| &states.by_input[&input].1);
-        let snapshot = Snapshot::new(state.0, previous);
+        let snapshot = Snapshot::new(state.0, previous, &mut states.room);
         states.by_input.insert(states.input_count, (node, snapshot));
     }
 }

@@ -241,6 +241,8 @@ impl ProgramIncidents {
             inconclusive_kinds: _,
             anchors: _,
             quoted_checks: _,
+            covered_writes: _,
+            wrong_writes: _,
         } = self;
 
         let mut texts = Vec::from_iter(identities.values_mut());

@@ -76,14 +76,14 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
 /// Tuples become objects.
 pub(crate) fn expand_debug_texts(state: Json) -> Json {
     match state {
-        Json::String(text) if text.ends_with(['}', ')', ']']) => parse_debug(&text, 0),
+        Json::String(text) if text.ends_with(['}', ')', ']']) => parse_debug(&text, "", 1),
         Json::Array(items) => to_list_or_tuple(items.into_iter().map(expand_debug_texts).collect()),
         Json::Object(fields) => {
             // An `Opaque` is a variant with this one field.
             if fields.len() == 1
                 && let Some(text) = fields.values().find_map(|variant| variant.get("rust_debug")?.as_str())
             {
-                return parse_debug(text, 0);
+                return parse_debug(text, "", 0);
             }
             fields.into_iter().map(|(key, value)| (key, expand_debug_texts(value))).collect()
         }
@@ -91,24 +91,32 @@ pub(crate) fn expand_debug_texts(state: Json) -> Json {
     }
 }
 
-/// Reads a `Debug` text. The names of structs and of wrappers of one value are left out.
-fn parse_debug(text: &str, depth: usize) -> Json {
+/// Reads the `Debug` text of a field. A name stays, because it may be that of a variant, unless it only repeats
+/// the key or names the whole state.
+fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
     let Some(group) = Group::parse(text).filter(|_| depth < MAX_DEPTH) else {
         return match text {
             "None" => Json::Null,
             _ => serde_json::from_str(text).unwrap_or_else(|_| Json::from(text)),
         };
     };
-    let parse = |item: &str| parse_debug(item, depth + 1);
+    let parse = |item: &str, key: &str| parse_debug(item, key, depth + 1);
     let fields: Option<Vec<(&str, &str)>> = group.items.iter().map(|item| split_field(item)).collect();
-    match (group.brackets[0], fields, &group.items[..]) {
+    let content = match (group.brackets[0], fields, &group.items[..]) {
         ('{', Some(fields), [_, ..]) => {
-            fields.into_iter().map(|(key, value)| (key.trim_matches('"'), parse(value))).collect()
+            fields.into_iter().map(|(key, value)| (key.trim_matches('"'), parse(value, key))).collect()
         }
         // An empty map looks like an empty set.
         ('{', _, []) => Json::Null,
-        ('(', _, [content]) => parse(content),
-        (_, _, items) => to_list_or_tuple(items.iter().map(|item| parse(item)).collect()),
+        ('(', _, [content]) => parse(content, key),
+        (_, _, items) => to_list_or_tuple(items.iter().map(|item| parse(item, key)).collect()),
+    };
+
+    let is_whole_state = depth == 0 && group.brackets[0] == '{';
+    if is_whole_state || ["", "Some"].contains(&group.name) || group.repeats(key) {
+        content
+    } else {
+        Json::from_iter([(group.name, content)])
     }
 }
 
@@ -145,6 +153,12 @@ impl<'a> Group<'a> {
             [['{', '}'], ['(', ')'], ['[', ']']].into_iter().find(|[open, _]| rest.starts_with(*open))?;
         let items = split_items(rest[1..].strip_suffix(brackets[1])?)?;
         Some(Group { name, brackets, items })
+    }
+
+    /// Returns whether its name only repeats that of its field, as in `term: Term(7)`.
+    fn repeats(&self, key: &str) -> bool {
+        let last_word = key.rsplit('_').next().unwrap_or_default();
+        !last_word.is_empty() && self.name.to_lowercase().ends_with(last_word)
     }
 
     /// In a tuple, the first item names the message, and the others follow its fields unless they are empty.
@@ -187,18 +201,16 @@ impl<'a> Group<'a> {
     }
 }
 
-/// Returns the value of a field without the names that only repeat the field's, as in `term: Term(7)`.
+/// Returns the value of a field without the names that only repeat the field's.
 fn shorten(value: &str, key: &str, depth: usize) -> String {
     let Some(group) = Group::parse(value).filter(|_| depth < MAX_DEPTH) else { return value.to_owned() };
     if let ("Some", [content]) = (group.name, group.items.as_slice()) {
         return shorten(content, key, depth + 1);
     }
 
-    let last_word = key.rsplit('_').next().unwrap_or_default();
-    let is_repeated = !last_word.is_empty() && group.name.to_lowercase().ends_with(last_word);
     let [open, close] = group.brackets;
     let content = group.to_texts(depth).join(", ");
-    if !is_repeated {
+    if !group.repeats(key) {
         format!("{}{open}{content}{close}", group.name)
     } else if open == '(' && group.items.len() == 1 {
         content

@@ -52,7 +52,7 @@ impl Change {
     }
 }
 
-#[derive(Hash)]
+#[derive(PartialEq, Hash)]
 enum Direction {
     Up,
     Down,
@@ -69,11 +69,18 @@ pub(super) fn list_changes(old: &Json, new: &Json) -> Vec<Change> {
     let differences = find_differences(old, new);
     let is_of_one_item =
         |a: &Difference<'_>, b: &Difference<'_>| find_item(a).is_some() && find_item(a) == find_item(b);
-    let describe = |group: &[Difference<'_>]| match find_item(&group[0]) {
-        Some(item) if group.len() > 1 => to_replacement(item, group),
-        Some(_) | None => to_change(&group[0]),
-    };
-    differences.chunk_by(is_of_one_item).take(MAX_CHANGES).map(describe).collect()
+    let is_rise = |difference: &Difference<'_>| matches!(difference.kind, DifferenceKind::Values(old, new) if find_direction(old, new) == Direction::Up);
+
+    let mut changes = Vec::new();
+    for group in differences.chunk_by(is_of_one_item).take(MAX_CHANGES) {
+        match find_item(&group[0]) {
+            Some(item) if group.len() > 1 && !group.iter().all(is_rise) => {
+                changes.push(to_replacement(item, group))
+            }
+            Some(_) | None => changes.extend(group.iter().take(MAX_CHANGES).map(to_change)),
+        }
+    }
+    changes
 }
 
 /// Returns the path of the item of a list in which a difference is, such as `log[4]`.
@@ -112,7 +119,9 @@ pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize
     rarest.sort_unstable();
 
     let mut texts = Vec::from_iter(rarest.iter().map(|index| changes[*index].text.clone()));
-    if texts.len() < changes.len() {
+    if changes.len() >= MAX_CHANGES {
+        texts.push("many more".to_owned());
+    } else if texts.len() < changes.len() {
         texts.push(format!("{} more", changes.len() - texts.len()));
     }
     texts.join(", ")
@@ -204,6 +213,20 @@ mod tests {
         let old = opaque("Disk { term: Term(5), vote: None, log: [], seen: {1: Alive} }");
         let new = opaque("Disk { term: Term(7), vote: Some(2), log: [Noop], seen: {1: Dead} }");
         assert_eq!(describe(old, new), "log gains Noop, seen.1 Alive → Dead, term 5 → 7, vote none → 2");
+    }
+
+    #[test]
+    fn another_variant_is_a_change_even_with_the_same_content() {
+        let opaque = |text: &str| json!({ "Disk": { "rust_debug": text } });
+        let text = describe(opaque("Disk { role: Candidate(3) }"), opaque("Disk { role: Leader(3) }"));
+        assert_eq!(text, "role.Candidate 3 → none, role.Leader none → 3");
+    }
+
+    #[test]
+    fn an_item_is_replaced_unless_its_numbers_only_rise() {
+        let peers = |next: u32, acked: u32| json!({ "peers": [{ "acked": acked, "next": next }] });
+        assert_eq!(describe(peers(3, 2), peers(4, 3)), "peers[0].acked 2 → 3, peers[0].next 3 → 4");
+        assert_eq!(describe(peers(3, 2), peers(4, 1)), "peers[0] is replaced (acked 2 → 1)");
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::changes::{Change, list_changes};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::node::inspection::{InspectedState, Output};
+use crate::node::inspection::{InspectedState, Output, count_values};
 use crate::watch::descriptions::carried::expand_debug_texts;
 
 /// A node whose state has more values than this is no longer compared, because each step would cost too much.
@@ -88,13 +88,5 @@ impl Handlers {
         }
         replace(&mut state.offered, inspected.0.to_offered());
         changes
-    }
-}
-
-fn count_values(json: &Json) -> usize {
-    match json {
-        Json::Array(items) => items.iter().map(count_values).sum(),
-        Json::Object(fields) => fields.values().map(count_values).sum(),
-        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => 1,
     }
 }

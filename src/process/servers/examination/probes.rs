@@ -448,6 +448,7 @@ impl Examiner<'_, '_> {
         };
         let text = format!("no `{name}` succeeded, so the run has not tested it. The first {words}");
         CheckFailure {
+            wrong_writes: Default::default(),
             problem: Problem::new(ViolationKind::UnservedType, printable(&text)),
             identity: format!("no {name} succeeded"),
             cited: vec![first.position],

@@ -75,7 +75,7 @@ fn no_command_shows_a_secret() {
 fn a_known_failure_is_matched_with_the_real_text_and_with_its_stars() {
     let file = format!("[roles.db]\n{IDLE}[checks]\nc = 'echo $KEY is wrong; exit 1'");
     for (text, key, code) in
-        [("swordfish is", "swordfish", 0), ("swordfish", "catfish", 1), (r"\* is", "catfish", 0)]
+        [("swordfish is", "swordfish", 0), ("swordfish", "goldfish", 1), (r"\* is", "goldfish", 0)]
     {
         let known = format!("[[known]]\nfailure = 'c'\ntext = '{text}'\nbecause = 'test'");
         let Some(workspace) = system(&format!("{file}\nother = 'true'\n{known}")) else { return };
