@@ -45,11 +45,13 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     let explanation = between(&message, "\"#);\n}\n\n", "\n  saved");
     expect_test::expect![[r#"
                     n1     n2
-           0.000 s  │      ●  c2: update {Add {element 6}} → ok
-                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  (x6, until 10.000 s)
-           0.001 s  ●      │  c1: update {Remove {element 6}} → ok
-                    ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (x6, until 10.000 s)
-                    ┆      ┆  10.0 s later
+           0.000 s  │      ●  c2: update {Add {element 6}} → ok  ⇒ added gains [6, 774364]
+                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  ⇒ added gains [6, 774364]
+           0.001 s  ●      │  c1: update {Remove {element 6}} → ok  ⇒ removed gains [6, 774364]
+                    ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}
+           2.000 s  ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (x5, until 10.000 s)
+                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  (x5, until 10.000 s)
+                    ┆      ┆  8.00 s later
           10.002 s  ●      │  c1: read → []  ✗
                     │      ●  c2: read → [6]
 
