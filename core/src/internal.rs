@@ -34,7 +34,7 @@ pub use crate::run::fault_effects::{
 pub use crate::run::lookahead::{Lookahead, with_lookahead};
 pub use crate::run::neighbours::{add_neighbours, run_with_timeline};
 pub use crate::run::outdated::{find_unasked_path, find_unknown_setting};
-pub use crate::run::patience::{DEFAULT_PATIENCE, Retries, find_chosen_settle};
+pub use crate::run::patience::{DEFAULT_PATIENCE, DEFAULT_QUIET_TIME, Retries, find_chosen_settle};
 pub use crate::run::recovery::{
     EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, RecoveryLimit, check_recovery,
     check_simulation,

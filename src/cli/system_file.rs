@@ -179,7 +179,7 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
 }
 
 /// Returns the values of the variables that templates use, and of those that `--env NAME` passes on.
-/// The latter are no secrets if they are short or paths of this machine, or if the file lists them in `[vary]`.
+/// The latter are no secrets if they are short, paths of this machine, or listed in `[vary]`.
 pub(super) fn list_secrets(deployment: &Deployment, options: &[String]) -> Vec<String> {
     let mut secrets = Vec::from_iter(deployment.clients.secrets.values().cloned());
     for name in options.iter().filter(|option| !option.contains('=')) {

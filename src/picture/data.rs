@@ -160,9 +160,10 @@ pub(super) fn page_data(
     add_logs(&mut columns, &logs, run.ended, unit);
     add_activity(&mut columns, select_activity(view.run, focus), run.ended, unit);
     add_states(&mut columns, view.run, unit);
-    add_steps(&mut columns, view.run, focus, unit);
     let (columns, packed_columns) = columns.pack();
-    let (body_columns, packed_bodies) = body_columns(run).pack();
+    let mut bodies = body_columns(run);
+    add_steps(&mut bodies, view.run, focus, unit);
+    let (body_columns, packed_bodies) = bodies.pack();
     let moments = key_moments(view, subject, periods);
     let latencies = || run.messages.iter().map(|message| unit.between(message.passage.sent, message.at));
     let mut sample: Vec<u64> = latencies().take(LATENCY_SAMPLE).filter(|latency| *latency > 0).collect();

@@ -179,7 +179,7 @@ pub(crate) fn causes(workspace: &Workspace, chrome: &mut Chrome) {
     std::fs::write(workspace.file("chain.json"), scenario).unwrap();
     workspace.rumormill("view chain.json");
     open(workspace, chrome, "chain.html");
-    chrome.eval("jump({ message: 1 }), paint()");
+    chrome.eval("jump({ message: 1 }), showCauses()");
     let causes = text(chrome, "#causes");
     let places = ["n0 request broadcast 3", "n0 → n1 tell", "n1 → n2 tell"].map(|row| causes.find(row));
     assert!(places[0].is_some() && places.is_sorted() && causes.contains("gains 3"), "{causes}");

@@ -69,12 +69,21 @@ fn a_page_contains_the_result_and_is_deterministic() {
     }
     assert!(page.contains(json["digest"].as_str().unwrap()) && page.contains("Content-Security-Policy"));
     assert!(!page.contains("http://") && !page.contains("https://"), "it has no external address");
-    // The trace has the same data, except for the file that the page links to.
+    // The trace has the same data, except for the file that the page links to, and for the causes, which
+    // have no states there. They follow the bodies.
     rumormill(folder, &["view", "trace.jsonl", "-o", "kept.html"]);
     let kept = read(folder, "kept.html");
-    for name in ["run", "columns", "bodies"] {
-        assert!(data(&kept, name) == data(&page, name), "{name}");
-    }
+    let without_causes = |page: &str| {
+        let mut run: Json = serde_json::from_str(data(page, "run")).unwrap();
+        run["bodyColumns"].as_array_mut().unwrap().retain(|column| column[0] == "bodies");
+        let mut bodies = Vec::new();
+        let packed =
+            base64::Engine::decode(&base64::engine::general_purpose::STANDARD, data(page, "bodies")).unwrap();
+        std::io::copy(&mut flate2::read::DeflateDecoder::new(&packed[..]), &mut bodies).unwrap();
+        bodies.truncate(run["bodyColumns"][2][3].as_u64().unwrap() as usize);
+        (run, data(page, "columns").to_owned(), bodies)
+    };
+    assert!(without_causes(&kept) == without_causes(&page));
     assert!(kept.contains("PASS</span>") && !kept.contains("id=\"replay\""));
 }
 

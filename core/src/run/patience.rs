@@ -14,7 +14,7 @@ pub(super) mod simulated;
 pub const DEFAULT_PATIENCE: Span = Span::from_secs(600);
 
 /// Time for which a wrong answer must stay the same before it counts, unless the user has set `settle`.
-const DEFAULT_QUIET_TIME: Span = Span::from_secs(120);
+pub const DEFAULT_QUIET_TIME: Span = Span::from_secs(120);
 
 /// Minimum pause before a wrong answer is asked for again.
 const MIN_RETRY_PAUSE: Span = Span::from_secs(2);

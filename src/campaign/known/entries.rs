@@ -113,7 +113,14 @@ fn has_text(
 ) -> bool {
     // The identity of a forbidden line is a pattern, of which a part may stand for another line.
     let is_whole = |words: &str| pattern.find(words).is_some_and(|found| found.as_str() == words);
-    if pattern.is_match(&problem.text) || identity.is_some_and(is_whole) {
+    if identity.is_some_and(is_whole) {
+        return true;
+    }
+    // The sentence and the logs are about the first wrong write, and say nothing about other symptoms.
+    if identity != summary.programs.identity_of(&problem.kind) {
+        return false;
+    }
+    if pattern.is_match(&problem.text) {
         return true;
     }
 
@@ -195,12 +202,12 @@ fn choose_text(deployment: &Deployment, cause: &Cause, faults: &BTreeSet<FaultGr
     line.as_deref().and_then(to_pattern).or_else(|| cause.words.as_deref().map(regex_lite::escape))
 }
 
-/// Returns a pattern for a line of a log, in which words with digits may differ, as times and ids do.
+/// Returns a pattern for a line of a log, in which words with digits or masks may differ, as ids do.
 fn to_pattern(line: &str) -> Option<String> {
-    let has_digit = |word: &str| word.contains(|c: char| c.is_ascii_digit());
-    let is_constant = |word: &&str| !has_digit(word) && word.contains(char::is_alphabetic);
+    let may_differ = |word: &str| word.contains(|c: char| c.is_ascii_digit() || c == '*');
+    let is_constant = |word: &&str| !may_differ(word) && word.contains(char::is_alphabetic);
     let words = Vec::from_iter(line.split(' '));
     let span = words.iter().position(is_constant)?..=words.iter().rposition(is_constant)?;
-    let to_part = |word: &&str| if has_digit(word) { r"\S+".to_owned() } else { regex_lite::escape(word) };
+    let to_part = |word: &&str| if may_differ(word) { r"\S+".to_owned() } else { regex_lite::escape(word) };
     Some(Vec::from_iter(words[span].iter().map(to_part)).join(" "))
 }

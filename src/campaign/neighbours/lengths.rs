@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::FaultTiming;
+use rumormill_core::internal::{DEFAULT_QUIET_TIME, FaultTiming, find_chosen_settle};
 
 use super::pauses::{end_of, extend_storm, find_storm_end};
 use crate::base::time::{Span, Time};
@@ -71,7 +71,11 @@ pub(super) fn list_longer(scenario: &Scenario, found: &[Span]) -> Vec<Scenario> 
         group.retain(|index| !matches!(scenario.faults[*index].fault, FaultKind::Skew(_)));
         if let Some(mut stretched) = stretch_all(scenario, &group, much_longer) {
             // A correct backoff that doubles may wait as long again as the fault has lasted.
-            stretched.settle = stretched.settle + much_longer;
+            // Nodes in Rust get that time by themselves, unless a longer `settle` turns it into a deadline.
+            let is_patient = scenario.program.is_none() && find_chosen_settle(scenario).is_none();
+            if !is_patient || much_longer > DEFAULT_QUIET_TIME {
+                stretched.settle = stretched.settle + much_longer;
+            }
             longer.push(stretched);
         }
     }

@@ -17,7 +17,8 @@ function showDetails() {
   const details = [describe("message", aboutMessage), describe("operation", aboutOperation), describe("node", aboutNode)];
   const back = button("← whole run", () => setView(NOTHING), { class: "back" }), logs = element("div", { id: "logs" });
   const states = run.states ? [view.message === null ? stateComparison() : [], element("div", { id: "node-state" })] : [];
-  const hasEvent = view.message !== null || loggedNode() !== null, causes = run.steps && hasEvent ? element("div", { id: "causes" }) : [];
+  const hasCauses = (view.message !== null || loggedNode() !== null) && run.bodyColumns.some(([table]) => table === "steps");
+  const causes = hasCauses ? element("div", { id: "causes" }) : [];
   // The details of a value are long, so they follow a log that belongs to the selection.
   const rest = loggedNode() === null ? [causes, states, describe("value", aboutValue), logs] : [states, logs, causes, describe("value", aboutValue)];
   const isSelected = Object.keys(NOTHING).some((key) => view[key] !== null);
@@ -114,11 +115,12 @@ function showNodeState() {
 
 /**
  * Lists what has led to the selected message, to the answer to the selected request, or to the last step of the selected node.
- * @returns {void}
+ * @returns {Promise<void>}
  */
-function showCauses() {
-  if (!byId("causes")) return;
-  const causes = new Causes(run), { at, node, sender, text } = run.steps;
+async function showCauses() {
+  const tables = byId("causes") && await run.readBodies();
+  if (!tables?.steps || !byId("causes")) return;
+  const causes = new Causes({ ...tables, messages: run.messages }), { at, node, sender, text } = tables.steps;
   const step = view.message !== null ? causes.findByMessage(view.message)
     : view.operation !== null ? causes.findByRequest(run.operations.number[view.operation]) : causes.findByNode(view.node, view.at);
   const item = (row) => {

@@ -77,11 +77,25 @@ impl Checks {
         grace: &Grace,
     ) -> Result<Option<String>, Box<CheckFailure>> {
         let mut doubt = None;
+        let mut failure: Option<Box<CheckFailure>> = None;
         for listing in listings {
-            let result = self.judge_listing(site, name, check, listing, history, grace);
-            let nodes = Vec::from_iter(listing.node);
-            let own_doubt = result.map_err(|objection| to_failure(site, name, check, objection, nodes))?;
-            doubt = doubt.or(own_doubt).or(listing.doubt.clone());
+            match self.judge_listing(site, name, check, listing, history, grace) {
+                Ok(own_doubt) => doubt = doubt.or(own_doubt).or(listing.doubt.clone()),
+                Err(objection) => {
+                    let own = to_failure(site, name, check, objection, Vec::from_iter(listing.node));
+                    match &mut failure {
+                        // A known failure of one node must not hide what is wrong at another.
+                        Some(first) if !first.wrong_writes.is_empty() => {
+                            first.wrong_writes.extend(own.wrong_writes)
+                        }
+                        Some(_) => {}
+                        None => failure = Some(own),
+                    }
+                }
+            }
+        }
+        if let Some(failure) = failure {
+            return Err(failure);
         }
         if !check.equal || check.request().is_none() {
             return Ok(doubt);

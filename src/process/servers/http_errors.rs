@@ -52,7 +52,8 @@ fn count_successes(entry: &Entry<Body, Body>) -> usize {
 }
 
 /// Returns whether the error of an operation shows a wrong template: a `keep` that has never found its value,
-/// an `unless` that could never read its body, or a request of a check that is always refused without any fault.
+/// an `unless` that could never read its body, or a request of a check that is always refused without any
+/// fault.
 fn is_wrong_template(
     site: &Site,
     entry: &Entry<Body, Body>,
