@@ -21,6 +21,8 @@ const MAX_MESSAGES_WITHOUT_PROBLEM: usize = 30;
 
 /// Number of rows of the sequence diagram, besides those of cited operations and their calls.
 const DIAGRAM_ROWS: usize = 18;
+/// The same for nodes in Rust, whose causes are known. A terminal has about as many.
+const RUST_DIAGRAM_ROWS: usize = 30;
 
 /// The event at which a run failed.
 pub(super) struct Failure {
@@ -97,7 +99,7 @@ pub(super) fn select_rows(run: &Recording, report: Option<&ReportSummary>) -> Se
         None if run.messages.len() > MAX_MESSAGES_WITHOUT_PROBLEM => return Selection::default(),
         None => Focus::with_values(report.evidence(), None),
     };
-    run.timeline.select(&focus, DIAGRAM_ROWS)
+    run.timeline.select(&focus, if run.timeline.has_rust_nodes() { RUST_DIAGRAM_ROWS } else { DIAGRAM_ROWS })
 }
 
 /// The id and the title of the section with the sequence diagram.

@@ -181,7 +181,7 @@ pub(crate) fn causes(workspace: &Workspace, chrome: &mut Chrome) {
     open(workspace, chrome, "chain.html");
     chrome.eval("jump({ message: 1 }), showCauses()");
     let causes = text(chrome, "#causes");
-    let places = ["n0 request broadcast 3", "n0 → n1 tell", "n1 → n2 tell"].map(|row| causes.find(row));
+    let places = ["n1 → n2 tell", "n0 → n1 tell", "n0 request broadcast 3"].map(|row| causes.find(row));
     assert!(places[0].is_some() && places.is_sorted() && causes.contains("gains 3"), "{causes}");
 
     chrome.eval("[...document.querySelectorAll('#causes button')].find((link) => link.textContent.includes('n0 → n1')).click()");

@@ -89,5 +89,5 @@ class Causes {
   }
 }
 
-// The scripts of a page are joined into one, in which others use this class.
+// Other scripts of the page use this class.
 Object.assign(globalThis, { Causes });

@@ -129,8 +129,8 @@ async function showCauses() {
     return element("li", {}, link(`${seconds(at[row], 3)} ${place}`, { ...NOTHING, ...selection, at: at[row] }), ` ${text[row]}`);
   };
   const hint = `Nothing that the page knows. It has the steps from ${seconds(at[0])} to ${seconds(at.at(-1))}; for another time, use --until.`;
-  const content = step === undefined ? paragraph(hint) : element("ul", { class: "changes" }, causes.list(step, 12).map(item));
-  byId("causes").replaceChildren(element("h3", {}, "What led to it"), content);
+  const content = step === undefined ? paragraph(hint) : element("ul", { class: "changes" }, causes.list(step, 12).reverse().map(item));
+  byId("causes").replaceChildren(element("h3", {}, "What led to it, the latest first"), content);
 }
 
 // Describes a message, with the messages that may have caused it, and those that it caused.

@@ -207,11 +207,26 @@ impl<'a> Analysis<'a> {
 
         analysis.steps = Steps::new(&analysis);
         analysis.causes = rank_causes(&analysis, &analysis.steps);
-        // The repeat that has caused something needs a row of its own.
-        let messages =
-            analysis.causes.iter().filter(|cause| matches!(entries[**cause].event, Event::Message(..)));
-        analysis.repeats.split_at(messages.copied());
+        analysis.separate_causes();
         analysis
+    }
+
+    /// Gives each repeated message that is a cause a row of its own.
+    /// One that serves a request keeps its numbers, so it does not share that row with later ones either.
+    fn separate_causes(&mut self) {
+        let mut firsts = IndexSet::default();
+        for &cause in
+            self.causes.iter().filter(|cause| matches!(self.entries[**cause].event, Event::Message(..)))
+        {
+            firsts.insert(cause);
+            if let Some(next) = self.repeats.find_next(cause)
+                && self.request_behind(cause).is_some()
+                && self.texts.at(next).hash != self.texts.at(cause).hash
+            {
+                firsts.insert(next);
+            }
+        }
+        self.repeats.split_at(&firsts);
     }
 
     /// Returns whether an event carries a followed value, or what a cited request wrote.

@@ -45,12 +45,16 @@ pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> 
     let mut events = Vec::new();
     for (index, distance) in walk_back(steps, list_starts(analysis, steps)) {
         let step = &steps.list[index];
-        // What happens to other values says nothing about a lost one.
-        if !analysis.values.is_empty() && serves_other_request(analysis, step) {
+        if distance > 0 && is_unrelated(analysis, step) {
             continue;
         }
         for note in step.effects.iter().copied().filter(is_note) {
             events.push((distance + weigh(note_counts[&texts.at(note).outline]), note));
+        }
+        // What else the failing step has sent is no cause, but says what it was doing.
+        if distance == 0 {
+            let is_message = |position: &&usize| matches!(entries[**position].event, Event::Message(..));
+            events.extend(step.effects.iter().filter(is_message).map(|message| (MAX_DISTANCE / 2, *message)));
         }
         let Some(input) = step.input else { continue };
         let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
@@ -172,12 +176,24 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
     to_copies.into_iter().rev().take(FEW).chain(to_others.into_iter().take(FEW)).collect()
 }
 
-/// Returns whether the chain of messages to a step begins with a request that does not matter.
-fn serves_other_request(analysis: &Analysis<'_>, step: &Step) -> bool {
+/// Returns whether nothing ties a step to the failure.
+///
+/// That holds for a request that does not matter, if it leaves no trace at other nodes or in the state. If a
+/// value is lost, it holds for all that such a request causes, and for a heartbeat that gets no reaction.
+fn is_unrelated(analysis: &Analysis<'_>, step: &Step) -> bool {
+    let Analysis { entries, origins, requests, .. } = analysis;
     let Some(input) = step.input else { return false };
-    let first = analysis.origins[input].chain;
-    let request = analysis.requests.binary_search_by_key(&first, |request| request.invoke);
-    request.is_ok_and(|index| analysis.requests[index].role == Role::Other)
+    let request = requests.binary_search_by_key(&origins[input].chain, |request| request.invoke);
+    let serves_other_request = request.is_ok_and(|index| requests[index].role == Role::Other);
+    if analysis.values.is_empty() {
+        let has_message =
+            step.effects.iter().any(|effect| matches!(entries[*effect].event, Event::Message(..)));
+        let is_request = matches!(entries[input].event, Event::Arrives { .. });
+        return serves_other_request && is_request && !has_message && step.influence != Influence::Changes;
+    }
+
+    let is_heartbeat = analysis.repeats.is_on_schedule(input) && analysis.lacks_values(input);
+    serves_other_request || (is_heartbeat && step.influence == Influence::Unseen)
 }
 
 /// Returns the step that has broken an invariant, has panicked, or has emitted a wrong event.

@@ -43,9 +43,19 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
+    /// Returns whether a series of a periodic timer begins at this position.
+    pub(super) fn is_on_schedule(&self, position: usize) -> bool {
+        let index = self.series.binary_search_by_key(&position, |series| series.position);
+        index.is_ok_and(|index| self.series[index].is_on_schedule)
+    }
+
+    /// Returns the position of the next repeat of an event.
+    pub(super) fn find_next(&self, position: usize) -> Option<usize> {
+        self.next.get(&position).copied()
+    }
+
     /// Lets a series begin at each of these positions.
-    pub(super) fn split_at(&mut self, positions: impl Iterator<Item = usize>) {
-        let firsts: IndexSet<usize> = positions.collect();
+    pub(super) fn split_at(&mut self, firsts: &IndexSet<usize>) {
         let mut parts: Vec<Series> = Vec::new();
         for series in &self.series {
             for position in self.list_members(series) {
@@ -64,7 +74,7 @@ impl Repeats {
 
     /// Iterates over the positions of the events of a series.
     pub(super) fn list_members(&self, series: &Series) -> impl Iterator<Item = usize> + use<'_> {
-        std::iter::successors(Some(series.position), |position| self.next.get(position).copied())
+        std::iter::successors(Some(series.position), |position| self.find_next(*position))
     }
 }
 
