@@ -42,7 +42,7 @@ pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
                     HttpError::of(&entry.request.text, error)
                 {
                     response["status"] = status.into();
-                    response["body"] = body.into();
+                    response["body"] = body.into_string().into();
                 }
                 Some(Body::new(response.to_string()))
             }

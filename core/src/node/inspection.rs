@@ -147,8 +147,8 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Copies a node. What has not changed is shared with its previous copy. The size of the rest is taken from
-    /// `room`, in values; once that is used up, the copy has the previous state.
+    /// Copies a node. What has not changed is shared with its previous copy. The size of the rest is taken
+    /// from `room`, in values; once that is used up, the copy has the previous state.
     pub(crate) fn new(node: &dyn Inspect, previous: Option<&Snapshot>, room: &mut usize) -> Snapshot {
         let mut snapshot = Snapshot {
             role: node.role(),

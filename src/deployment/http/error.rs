@@ -49,9 +49,9 @@ pub(crate) enum Cause {
     Response {
         objection: Objection,
         status: u16,
-        reason: String,
+        reason: Box<str>,
         location: Option<String>,
-        body: String,
+        body: Box<str>,
     },
     NoResponse(Silence),
 }
@@ -187,9 +187,9 @@ mod tests {
         let cause = Cause::Response {
             objection: Objection::Status,
             status: 404,
-            reason: "Not: found".to_owned(),
+            reason: "Not: found".into(),
             location: None,
-            body: said.to_owned(),
+            body: said.into(),
         };
         let error = HttpError { stage: Stage::InDoubt(2), cause };
         let rejection = error.to_rejection(ErrorCode::Crash);

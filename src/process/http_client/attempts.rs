@@ -107,9 +107,9 @@ impl<'a> Transport<'a> {
         let cause = Cause::Response {
             objection,
             status,
-            reason: response.reason.clone(),
+            reason: response.reason.as_str().into(),
             location: location.map(str::to_owned),
-            body: truncate_chars(response.body.trim(), MAX_ERROR_CHARS).into_owned(),
+            body: truncate_chars(response.body.trim(), MAX_ERROR_CHARS).into(),
         };
         Failure { cause, may_have_effect: response.is_repeated || !is_declined }
     }

@@ -450,13 +450,13 @@ impl SingleRun<'_> {
     }
 
     /// Returns the scenario with the requests of this run and these faults written out.
-    pub(super) fn to_plain_scenario(&self, faults: Vec<Fault>) -> Scenario {
+    pub(super) fn to_plain_scenario(self, faults: Vec<Fault>) -> Scenario {
         let resolved = self.protocol.resolve(self.scenario).unwrap_or_else(|| self.scenario.clone());
         Scenario { faults, nemesis: None, ..resolved }
     }
 
     /// Returns the scenario with the requests of this run. Of its faults, only the joins of nodes stay.
-    pub(super) fn to_scenario_without_faults(&self, mut faults: Vec<Fault>) -> Scenario {
+    pub(super) fn to_scenario_without_faults(self, mut faults: Vec<Fault>) -> Scenario {
         faults.retain(|fault| matches!(fault.fault, FaultKind::Join(_)));
         Scenario { deviations: Vec::new(), ..self.to_plain_scenario(faults) }
     }

@@ -110,7 +110,8 @@ fn draw(keys: &Json) -> String {
     format!(".\n{}", draw_diagram(&timeline, &focus, DiagramStyle::default()))
 }
 
-/// Returns the keys for two writes from this second on, of which the first is slow on its way to n2, and a read.
+/// Returns the keys for two writes from this second on, of which the first is slow on its way to n2, and a
+/// read.
 fn with_late_copy(second: u32) -> Json {
     let at = |millis: u32| format!("{}ms", 1_000 * second + millis);
     let write = |millis, value| json!({ "at": at(millis), "node": "n0", "request": { "type": "write", "key": 0, "value": value } });

@@ -91,8 +91,8 @@ pub(crate) fn expand_debug_texts(state: Json) -> Json {
     }
 }
 
-/// Reads the `Debug` text of a field. A name stays, because it may be that of a variant, unless it only repeats
-/// the key or names the whole state.
+/// Reads the `Debug` text of a field. A name stays, because it may be that of a variant, unless it only
+/// repeats the key or names the whole state.
 fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
     let Some(group) = Group::parse(text).filter(|_| depth < MAX_DEPTH) else {
         return match text {
@@ -120,7 +120,8 @@ fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
     }
 }
 
-/// Names the items of a tuple `#0`, `#1` and so on. It is known by a number beside a list, as in `(term, log)`.
+/// Names the items of a tuple `#0`, `#1` and so on. It is known by a number beside a list, as in `(term,
+/// log)`.
 fn to_list_or_tuple(items: Vec<Json>) -> Json {
     let is_tuple = items.len() <= MAX_LIST_ITEMS
         && items.iter().any(Json::is_number)

@@ -33,7 +33,8 @@ fn weigh(count: usize) -> u32 {
     (count as u64).max(1).saturating_pow(2).ilog2()
 }
 
-/// Returns the positions of the inputs and notes of the steps that have led to the failure, the nearest first.
+/// Returns the positions of the inputs and notes of the steps that have led to the failure, the nearest
+/// first.
 pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
     let Analysis { entries, texts, .. } = analysis;
     let is_note = |position: &usize| matches!(entries[*position].event, Event::Note(..));

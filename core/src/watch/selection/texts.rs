@@ -122,8 +122,8 @@ impl Text {
     }
 }
 
-/// Returns a hash of the words of a label, such as "vote granted false". Of a list it has only whether that is
-/// empty, so that the values in a message do not make it rare.
+/// Returns a hash of the words of a label, such as "vote granted false". Of a list it has only whether that
+/// is empty, so that the values in a message do not make it rare.
 fn hash_outline(label: &str) -> u64 {
     let mut text = String::new();
     let mut depth = 0_usize;

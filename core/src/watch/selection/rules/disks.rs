@@ -1,5 +1,5 @@
-//! Finds the file operations that explain a crash of a program: what it last did on its disk, and what it then
-//! reads of that which was lost.
+//! Finds the file operations that explain a crash of a program: what it last did on its disk, and what it
+//! then reads of that which was lost.
 
 use super::{List, Rules, group_by, is_file};
 use crate::base::sort::ColdSort as _;
