@@ -121,12 +121,8 @@ fn is_overtaken(fact: &Fact, facts: &Facts) -> bool {
 /// node, so the first arrival of an item adds it, and no other message changes anything.
 fn check_change(row: &Row, facts: &Facts) -> Result<(), String> {
     let Shape::Arrows(arrows) = &row.shape else { return Ok(()) };
-    let item = row
-        .label
-        .fields
-        .first()
-        .filter(|_| row.label.head == "Item")
-        .and_then(|field| field.strip_prefix("number "));
+    let label = row.label.to_string();
+    let item = label.strip_prefix("Item number ");
     let mut gains_count = 0;
     for arrow in arrows.iter().filter(|arrow| !arrow.is_dropped) {
         let has_item = |fact: &&Fact| {

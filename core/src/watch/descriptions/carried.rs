@@ -94,7 +94,8 @@ pub(crate) fn expand_debug_texts(state: Json) -> Json {
 /// Reads the `Debug` text of a field. A name stays, because it may be that of a variant, unless it only
 /// repeats the key or names the whole state.
 fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
-    let Some(group) = Group::parse(text).filter(|_| depth < MAX_DEPTH) else {
+    let group = if depth < MAX_DEPTH { Group::parse(text) } else { None };
+    let Some(group) = group else {
         return match text {
             "None" => Json::Null,
             _ => serde_json::from_str(text).unwrap_or_else(|_| Json::from(text)),

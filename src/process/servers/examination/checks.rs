@@ -514,7 +514,7 @@ impl Examiner<'_, '_> {
         if let Some((host, end)) = results.iter().find(|(_, end)| end.status != 0) {
             let Findings { sentence, cause, cited, is_complete } =
                 parse_findings(check, end, history.entries.len());
-            // An identity changes words, so that a secret would no longer be recognised in it.
+            // `to_identity` rewrites words, after which the masking would not find a secret.
             let cause = self.servers().site.run.secrets.mask(&cause);
             let identity = to_identity(&cause, &list_data_words(&history.entries));
             let mut failure = to_failure(name, name_place(check, *host) + &sentence, identity, &[*host]);

@@ -18,7 +18,7 @@ pub(super) enum Habit {
     Varies(Reply),
     /// It serves new requests, and gives this reply to one that it has got before.
     RejectsRepeats(Reply),
-    /// It serves it at first, and then no longer answers, or only with the status 5xx.
+    /// The node serves the request at first. Later it gives no answer, or one with the status 5xx.
     Stops,
 }
 
