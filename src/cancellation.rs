@@ -4,10 +4,12 @@
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock};
+use std::time::Instant;
 
 use rumormill_core::internal::{ProblemKind, check_abandonment, has_abandoned_run};
 
+use crate::base::thread_pool::lock;
 use crate::workload::Problem;
 
 /// Set by the handler of SIGINT, SIGTERM and SIGHUP.
@@ -27,6 +29,21 @@ pub(crate) fn has_run_programs() -> bool {
 /// outcomes of runs must not be counted or stored.
 pub(crate) fn has_cancelled() -> bool {
     HAS_CANCELLED.load(Ordering::SeqCst) || has_abandoned_run()
+}
+
+static DEADLINE: Mutex<Option<Instant>> = Mutex::new(None);
+
+/// Does work in which the runs of programs on all threads end at a deadline, without a verdict.
+pub(crate) fn with_deadline<T>(deadline: Option<Instant>, work: impl FnOnce() -> T) -> T {
+    let earlier = std::mem::replace(&mut *lock(&DEADLINE), deadline);
+    let result = work();
+    *lock(&DEADLINE) = earlier;
+    result
+}
+
+/// Returns whether that deadline has passed, so that no further run of a program can end.
+pub(crate) fn is_past_deadline() -> bool {
+    lock(&DEADLINE).is_some_and(|deadline| crate::results::progress::now() >= deadline)
 }
 
 static SHORTAGE: OnceLock<Shortage> = OnceLock::new();
@@ -65,16 +82,24 @@ impl Cancellation {
         Cancellation { began_before_signal: !IS_REQUESTED.load(Ordering::SeqCst) }
     }
 
-    /// Returns an "interrupted" problem if a signal has arrived since this run began, or if it is abandoned.
+    /// Returns an "interrupted" problem if a signal has arrived since this run began, or if it is abandoned
+    /// or too late.
     pub(crate) fn check(&self) -> Option<Problem> {
         let text = if self.began_before_signal && IS_REQUESTED.load(Ordering::SeqCst) {
             HAS_CANCELLED.store(true, Ordering::SeqCst);
             "a signal ended the run"
         } else if check_abandonment() {
             "the search no longer needs the run"
+        } else if is_past_deadline() {
+            "the time of the hunt was over"
         } else {
             return None;
         };
         Some(Problem::new(ProblemKind::Interrupted, text.to_owned()))
+    }
+
+    /// Like [`check`](Cancellation::check), but only after the deadline.
+    pub(crate) fn check_deadline(&self) -> Option<Problem> {
+        if is_past_deadline() { self.check() } else { None }
     }
 }

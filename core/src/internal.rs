@@ -26,7 +26,7 @@ use crate::run::Stats;
 pub use crate::run::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
 pub use crate::run::anchors::{AnchoredRun, find_anchors, run_anchored};
 pub use crate::run::determinism::find_differing_event;
-pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
+pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults};
 pub use crate::run::explore::recovery::can_crash_in_recovery;
 pub use crate::run::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
@@ -116,8 +116,9 @@ pub use crate::workload::synopsis::format_all_nodes;
 
 /// Steps, and the scripts that wait for them.
 pub mod script {
-    pub use crate::sim::script::chains::Chains;
+    pub use crate::sim::script::aftermath::{Interruption, Interruptions, ObservedPair};
     pub use crate::sim::script::effect::{Absence, Effect, Target};
+    pub use crate::sim::script::look::{ListedLoad, ListedRequest, MovedRequest, RequestOrder};
     pub use crate::sim::script::{Anchor, Cue, Line, Mark, Rest, Round, Script, TICK, scale};
     pub use crate::sim::step::log::{StepLog, UsualTask};
     pub use crate::sim::step::roles::Roles;

@@ -1,12 +1,13 @@
-//! The first runs of a hunt, and the plan that follows from them: one run without faults, and then some
-//! without a node that matters.
+//! The first runs of a hunt, and the plan that follows from them: one run without faults, some without a node
+//! that matters, and perhaps one that counts the reads of the clock.
 //!
 //! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.
 
 use std::cell::Cell;
 use std::ops::Range;
 
-use rumormill_core::internal::{FaultScope, with_lookahead};
+use rumormill_core::internal::script::UsualTask;
+use rumormill_core::internal::{ClockStep, FaultScope, with_lookahead};
 
 use super::hunt::{Hunt, MeasuredRun};
 use super::plan::event_budget::EventBudget;
@@ -14,7 +15,7 @@ use super::plan::{Measurements, Plan};
 use super::settings::Settings;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::thread_pool::core_count;
-use crate::base::time::{Span, Time};
+use crate::base::time::{Offset, Span, Time};
 use crate::cancellation::has_cancelled;
 use crate::deployment::Deployment;
 use crate::failure::Failure;
@@ -161,11 +162,13 @@ fn measure(
     let outages = if budget.is_some() { Vec::new() } else { calibration.list_outages(first_node) };
     let likely = calibration.list_first_trials(&outages);
     let mut trial = trials.take(&slow, &likely)?;
+    let mut calm_trial = slow;
     let longer =
         LONGER_CALM_SECONDS.map(|seconds| Trial { time_limit: Span::from_secs(seconds), ..fast.clone() });
     for larger in hunt.settings.load.rate.is_none().then_some(fast).into_iter().chain(longer) {
         if trial.as_ref().is_some_and(|(run, _)| run.is_too_small) {
             trial = trials.take(&larger, &likely)?;
+            calm_trial = larger;
         }
     }
     let Some((run, calm)) = trial else { return Ok(None) };
@@ -188,10 +191,35 @@ fn measure(
     let Some(SlowestOutage { pace, opening }) = calibration.find_slowest_outage(trials, busiest)? else {
         return Ok(None);
     };
-    Ok(Some(Measurements { calm, pace, opening }))
+    let Some(clock_tasks) = calibration.list_clock_reads(trials, &calm_trial)? else { return Ok(None) };
+    Ok(Some(Measurements { calm, clock_tasks, pace, opening }))
 }
 
 impl Calibration<'_> {
+    /// Returns the usual tasks with their reads of the wall clock, if the hunt steps clocks.
+    /// Returns `None` if the hunt ends here.
+    ///
+    /// Only a fault that waits for reads counts them, so the `calm` trial is made again with one.
+    fn list_clock_reads(
+        &self,
+        trials: &mut Trials<'_, '_>,
+        calm: &Trial,
+    ) -> Result<Option<Vec<UsualTask>>, Failure> {
+        let steps_clocks =
+            self.scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::ClockStep));
+        if !steps_clocks || self.hunt.subject.program.is_none() {
+            return Ok(Some(Vec::new()));
+        }
+
+        self.status.show("counting the reads of the clock");
+        let nodes = NodeSet::from_nodes(self.scenario.members().iter());
+        let step = ClockStep::between_reads(nodes, Offset::from_nanos(1), u32::MAX);
+        let at = Time::ZERO + self.scenario.warmup;
+        let fault = Fault { at, lasts: Some(calm.time_limit), fault: FaultKind::ClockStep(step) };
+        let trial = Trial { fault: Some(fault), cost: self.cost.get(), ..calm.clone() };
+        Ok(trials.take(&trial, &[])?.map(|(_, log)| log.tasks))
+    }
+
     /// Returns the nodes to take away, each with its fault.
     /// There are none if the interval of the faults is given.
     fn list_outages(&self, busiest: NodeId) -> Vec<(NodeId, FaultKind)> {

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Instant;
 
 use rumormill_core::internal::{AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects};
 
@@ -16,6 +17,7 @@ use crate::base::hash::IndexMap;
 use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
+use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
@@ -224,7 +226,8 @@ impl Examiner<'_> {
             if self.may_search(&run, &examined) {
                 run = self.prefer_kills(run);
             }
-            let (mut finding, mut cause) = self.save_and_shrink(&run, &mut examined);
+            let limits = self.share_limits(&run, &runs, &examined);
+            let (mut finding, mut cause) = self.save_and_shrink(&run, limits, &mut examined);
             // One bug often hits several types of requests, of which a shrunk run has only one.
             for writes in self.absorb_runs(&mut finding, &run, &mut runs) {
                 if cause.words.as_deref() == Some(writes.symptom) {
@@ -242,7 +245,18 @@ impl Examiner<'_> {
         examined.findings.len() < MAX_SEARCHES
             && examined.count_turns(run) < MAX_SEARCHES_OF_A_PROBLEM
             && !self.limits.budget.is_zero()
+            && self.limits.has_time_left()
             && !self.interrupt.is_set()
+    }
+
+    /// Returns the limits for shrinking a run. It shares the time that is left with the other problems that
+    /// have had no turn.
+    fn share_limits(&self, run: &FailedRun, others: &[FailedRun], examined: &Examined) -> SearchLimits {
+        let waiting = others.iter().filter(|other| examined.count_turns(other) == 0).chain([run]);
+        let problem_count = BTreeSet::from_iter(waiting.map(|other| &other.cause.identity)).len();
+        let search_count = problem_count.min(MAX_SEARCHES.saturating_sub(examined.findings.len())).max(1);
+        let share = |stop_at: Instant| now() + stop_at.saturating_duration_since(now()) / search_count as u32;
+        SearchLimits { stop_at: self.limits.stop_at.map(share), ..self.limits }
     }
 
     /// Returns the run with kills in place of its crashes if it fails all the same, so that a finding names
@@ -258,7 +272,12 @@ impl Examiner<'_> {
     }
 
     /// Returns the finding of a run, and the cause in its smallest form.
-    fn save_and_shrink(&self, run: &FailedRun, examined: &mut Examined) -> (Finding, Cause) {
+    fn save_and_shrink(
+        &self,
+        run: &FailedRun,
+        limits: SearchLimits,
+        examined: &mut Examined,
+    ) -> (Finding, Cause) {
         let file = match save_failure_of_hunt(self.sorter.subject, run, self.folder) {
             Ok(file) => file.path,
             Err(failure) => {
@@ -269,9 +288,12 @@ impl Examiner<'_> {
         examined.files.push(file.clone());
 
         if self.may_search(run, examined) {
-            match self.shrink(run, &file, examined) {
+            match self.shrink(run, &file, limits, examined) {
                 Ok(shrunk) => return shrunk,
                 Err(_) if self.interrupt.is_set() => {}
+                Err(_) if is_past_deadline() => {
+                    examined.notes.push(format!("{} was not shrunk: --budget is too short", file.display()))
+                }
                 Err(failure) => {
                     examined.notes.push(format!("{} was not shrunk: {}", file.display(), failure.text))
                 }
@@ -281,12 +303,12 @@ impl Examiner<'_> {
         (run.to_saved_finding(self.sorter.subject, &file), run.cause.clone())
     }
 
-    /// Looks for a shorter walk with the failure of a run, for at most half of the budget's time.
-    fn shorten_walk(&self, run: &FailedRun) -> Option<Scenario> {
+    /// Looks for a shorter walk with the failure of a run, for at most half of the search's time.
+    fn shorten_walk(&self, run: &FailedRun, limits: SearchLimits) -> Option<Scenario> {
         let walk = run.walk.as_ref()?;
         let status = StatusLine::new(self.progress);
         status.show("looking for a shorter walk");
-        let deadline = self.limits.budget.to_duration().and_then(|duration| now().checked_add(duration / 2));
+        let deadline = limits.stop_at.map(|stop_at| now() + stop_at.saturating_duration_since(now()) / 2);
         let keep_going = || !self.interrupt.is_set() && deadline.is_none_or(|deadline| now() < deadline);
         let shorter = walk.shorten(self.sorter.subject.protocol, &keep_going)?;
         Some(Scenario { max_events: run.scenario.max_events, ..shorter })
@@ -296,23 +318,19 @@ impl Examiner<'_> {
         &self,
         run: &FailedRun,
         file: &Path,
+        limits: SearchLimits,
         examined: &mut Examined,
     ) -> Result<(Finding, Cause), Failure> {
         let path = file.with_extension("small.json");
         let subject = hide_known_failures(self.sorter);
-        let started_at = now();
         let mut failing = match &run.observed {
             Some(observed) => FailingRun::after_run(subject, observed, self.progress),
             None => FailingRun::new(
                 subject,
-                self.shorten_walk(run).as_ref().unwrap_or(&run.scenario),
+                self.shorten_walk(run, limits).as_ref().unwrap_or(&run.scenario),
                 self.progress,
             ),
         };
-        let mut limits = self.limits;
-        if run.walk.is_some() {
-            limits.budget = limits.budget.without(now() - started_at);
-        }
         let shrunk = shrink::search(self.built_in, &mut failing, &path, limits, self.interrupt)?;
         shrunk.write_result?;
 

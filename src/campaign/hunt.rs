@@ -5,7 +5,7 @@
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Mutex;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::calibration::calibrate;
 use super::findings::budget::Budget;
@@ -18,7 +18,7 @@ use super::runner::{Batch, BatchEnd, Deadlines, StopReason};
 use super::settings::Settings;
 use super::stored_hunt;
 use crate::base::thread_pool::lock;
-use crate::cancellation::has_cancelled;
+use crate::cancellation::{has_cancelled, with_deadline};
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
@@ -40,7 +40,7 @@ mod repetition;
 mod stuck_handlers;
 mod tried_steps;
 
-pub(crate) use deadline::with_grace;
+pub(crate) use deadline::{with_grace, with_margin};
 use journal::Journal;
 pub(super) use measured_run::MeasuredRun;
 use repetition::Repetition;
@@ -58,8 +58,10 @@ pub(crate) struct Hunt<'a> {
     pub(crate) load: &'a (dyn Fn(&Settings) -> Result<Scenario, Failure> + Sync),
     /// The seeds. Their time includes the calibration.
     pub(crate) batch: Batch<'a>,
-    /// For shrinking each different failure.
+    /// For shrinking the failures. They share a time, and each gets a number of runs.
     pub(crate) budget: Budget,
+    /// When `--for`, `--budget` and their margin have passed, if both are times.
+    pub(crate) deadline: Option<Instant>,
     /// Where the first run of the calibration is logged.
     pub(crate) logs: LogSettings,
     /// The folder in which the result is stored.
@@ -84,6 +86,8 @@ pub(crate) struct EndedHunt {
     pub(crate) first_result_at: Option<Instant>,
     /// Whether the time was over before that.
     pub(crate) is_out_of_time: bool,
+    /// When further runs of programs must end.
+    pub(crate) deadline: Option<Instant>,
     /// What the nodes were sending in a trial that was cut short.
     pub(crate) unfinished_traffic: Option<String>,
     /// Remarks for the user, such as why a failure could not be shrunk.
@@ -109,7 +113,10 @@ impl Hunt<'_> {
             (self.abandon)(&journal.to_unfinished_result());
         };
         let mut ended = match self.subject.program {
-            Some(_) => self.interrupt.run_or_abandon(|| self.search(&journal), abandon)?,
+            Some(_) => {
+                let search = || with_deadline(self.find_held_deadline(), || self.search(&journal));
+                self.interrupt.run_or_abandon(search, abandon)?
+            }
             None => stuck_handlers::with_listener(&|finding| lock(&journal).store_with(finding), || {
                 self.search(&journal)
             })?,
@@ -118,6 +125,30 @@ impl Hunt<'_> {
             ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());
         }
         Ok(ended)
+    }
+
+    /// Returns the deadline, unless the first runs are completed however long they take.
+    fn find_held_deadline(&self) -> Option<Instant> {
+        self.batch.abandonment?.first_runs.and(self.deadline)
+    }
+
+    /// Returns when the shrinking that begins now must stop, and when all runs of programs must end.
+    ///
+    /// The result of a search takes further runs. `reserve` is about the time that they need.
+    fn choose_ends(&self, reserve: Duration) -> [Option<Instant>; 2] {
+        let Some(budget) = self.budget.to_duration() else { return [None; 2] };
+        let start = now();
+        // The first runs may have taken all the time.
+        let extended = self.deadline.map(|deadline| deadline.max(start + with_margin(budget)));
+        let deadline = self.find_held_deadline().or(extended);
+
+        match deadline {
+            Some(deadline) if self.subject.program.is_some() => {
+                let left = deadline.saturating_duration_since(start);
+                [Some(start + budget.min(left - reserve.min(left / 2))), Some(deadline)]
+            }
+            Some(_) | None => [start.checked_add(budget), None],
+        }
     }
 
     pub(super) fn to_sorter(&self) -> Sorter {
@@ -155,7 +186,7 @@ impl Hunt<'_> {
         }
 
         let unfinished_traffic = lock(&traffic).take();
-        Ok(EndedHunt { unfinished_traffic, ..self.finish(journal, seeds) })
+        Ok(EndedHunt { unfinished_traffic, ..self.finish(journal, seeds, started_at) })
     }
 
     /// Runs seeds until the batch ends, and returns them.
@@ -197,14 +228,17 @@ impl Hunt<'_> {
     }
 
     /// Shrinks the failures, and stores the result.
-    fn finish(&self, journal: &Mutex<Journal<'_>>, seeds: Range<u64>) -> EndedHunt {
+    fn finish(&self, journal: &Mutex<Journal<'_>>, seeds: Range<u64>, started_at: Instant) -> EndedHunt {
         let is_out_of_time =
             seeds.is_empty() && self.batch.abandonment.is_some_and(Deadlines::is_too_late_for_first_runs);
+        // The calibration and the first seed are about as many runs as the check of a shrunk scenario.
+        let first_result_at = lock(journal).first_result_at;
+        let [stop_at, deadline] = self.choose_ends(first_result_at.unwrap_or_else(now) - started_at);
         let examiner = Examiner {
             sorter: self.to_sorter(),
             folder: self.folder,
             built_in: self.built_in,
-            limits: SearchLimits { budget: self.budget, jobs: self.batch.jobs, start: None },
+            limits: SearchLimits { stop_at, ..SearchLimits::new(self.budget, self.batch.jobs) },
             progress: self.batch.progress,
             interrupt: self.interrupt,
             format_repeat: &|run: &FailedRun| {
@@ -212,7 +246,7 @@ impl Hunt<'_> {
             },
         };
         let failed_runs = std::mem::take(&mut lock(journal).failed_runs);
-        let mut examined = examiner.examine(failed_runs);
+        let mut examined = with_deadline(deadline, || examiner.examine(failed_runs));
 
         let journal = lock(journal);
         let mut result = journal.to_result(examined.findings);
@@ -228,8 +262,9 @@ impl Hunt<'_> {
             result,
             first_failure,
             seeds,
-            first_result_at: journal.first_result_at,
+            first_result_at,
             is_out_of_time,
+            deadline,
             unfinished_traffic: None,
             notes: examined.notes,
             status,

@@ -15,6 +15,7 @@ use super::plan::event_budget::EventBudget;
 use super::plan::kinds;
 use super::settings::Settings;
 use crate::base::text::printable;
+use crate::cancellation::is_past_deadline;
 use crate::deployment::{KnownFailure, REQUESTS};
 use crate::report::failures::{
     has_judged, is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
@@ -268,6 +269,10 @@ impl Sorting {
             return true;
         };
         if self.is_repeated(run, problem, part, control.faults()) {
+            return false;
+        }
+        if is_past_deadline() {
+            self.has_untested_needs = true;
             return false;
         }
         match control {

@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::script::{Clients, Script, scale};
+use rumormill_core::internal::script::{
+    Clients, Interruptions, ListedLoad, RequestOrder, Rest, Script, scale,
+};
 use rumormill_core::internal::{FailingWalk, FaultScope, SharedDriver, to_driver, with_random_rare_paths};
 
 use super::hunt::Hunt;
@@ -15,6 +17,7 @@ use super::settings::{NodeKind, Settings};
 use super::strategies::{self, nemesis, steps, stress, swarm};
 use super::strategy::{Refusal, Strategy};
 use crate::base::hash::stable_hash;
+use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::failure::Failure;
@@ -33,7 +36,7 @@ pub(super) mod series;
 mod variants;
 
 pub(crate) use deal::SEEDS_PER_CYCLE;
-use deal::{Deal, Size};
+use deal::{Deal, Size, Turn};
 pub(super) use planner::Measurements;
 use planner::{Planner, TimedScenario};
 
@@ -42,6 +45,9 @@ const OTHER_STARTS: u32 = 2;
 
 /// With all kinds of faults, one in this many runs has the strict disk.
 const STRICT_SHARE: u64 = 3;
+
+/// The name of the strategy of the runs that belong to no seed.
+const CALIBRATION: &str = "calibration";
 
 /// The runs of all seeds.
 pub(super) struct Plan {
@@ -71,6 +77,11 @@ pub(super) struct Basis {
     opening: Option<Fault>,
     /// Whether the plan chooses the times of requests.
     pub(super) places_requests: bool,
+    /// What looks may change about requests, if they may send any early, and the types that only read.
+    request_order: Option<RequestOrder>,
+    reads: Vec<String>,
+    /// Whether the system has checks, and no judge that sees the responses during a run.
+    pub(super) judges_only_at_end: bool,
     draws_disk: bool,
 }
 
@@ -89,6 +100,11 @@ pub(super) struct PlannedRun {
     /// The limit for faults that react.
     pub(super) max_restarts: Option<u32>,
     pub(super) scripts: Vec<Script>,
+    pub(super) interruptions: Interruptions,
+    /// The requests of the scenario, if looks may send them early.
+    load: Option<ListedLoad>,
+    /// See [`Basis::judges_only_at_end`].
+    pub(super) judges_only_at_end: bool,
     /// What the lines of these scripts try, by their labels.
     pub(super) trials: Vec<Trial>,
     /// The number of walks that it stands for.
@@ -100,15 +116,15 @@ pub(super) struct PlannedRun {
 #[derive(Clone, Debug)]
 pub(super) struct Trial {
     pub(super) fault: StepFault,
-    /// The names of the task and the step. `None` for the step at which the line fires.
-    pub(super) step: Option<[String; 2]>,
+    pub(super) task: String,
+    pub(super) step: String,
 }
 
 impl PlannedRun {
     /// Returns the run of a scenario as it is.
     pub(super) fn new(scenario: Scenario, nodes: NodeKind) -> PlannedRun {
         PlannedRun {
-            strategy: "calibration",
+            strategy: CALIBRATION,
             scenario,
             nodes,
             time_limit: Span::ZERO,
@@ -117,6 +133,9 @@ impl PlannedRun {
             drawn_count: 0,
             max_restarts: None,
             scripts: Vec::new(),
+            interruptions: Interruptions::default(),
+            load: None,
+            judges_only_at_end: false,
             trials: Vec::new(),
             walk_count: 0,
             failing_walk: None,
@@ -138,7 +157,12 @@ impl PlannedRun {
     /// Returns a new driver for it. That of programs keeps its steps, and so does one without scripts.
     pub(super) fn to_driver(&self) -> SharedDriver {
         let clients = if self.nodes.servers().is_some() { Clients::Programs } else { Clients::Simulated };
-        let driver = to_driver(&self.scenario, self.scripts.clone(), clients, Some(self.to_scope()));
+        let mut driver = to_driver(&self.scenario, self.scripts.clone(), clients, Some(self.to_scope()))
+            .with_load(self.load.clone())
+            .with_interruptions(self.interruptions.clone());
+        if self.strategy == CALIBRATION {
+            driver = driver.with_clock_reads();
+        }
         let keeps_steps = self.scripts.is_empty() || !matches!(self.nodes, NodeKind::Rust);
         if keeps_steps { driver.with_log() } else { driver }.into_shared()
     }
@@ -152,9 +176,16 @@ impl PlannedRun {
         scenario
     }
 
-    /// Adds a trial, and returns its label.
-    pub(super) fn add_trial(&mut self, trial: Trial) -> Option<usize> {
-        self.trials.push(trial);
+    /// Returns the actions that it may run, each with its nodes.
+    pub(super) fn list_actions(&self, basis: &Basis) -> Vec<(String, Vec<NodeId>)> {
+        let mut actions = self.to_scope().actions;
+        actions.retain(|(_, nodes)| basis.kinds.contains(&NemesisKind::Action) && !nodes.is_empty());
+        actions
+    }
+
+    /// Adds the trial of a fault at the step with these names, and returns its label.
+    pub(super) fn add_trial(&mut self, fault: StepFault, [task, step]: [String; 2]) -> Option<usize> {
+        self.trials.push(Trial { fault, task, step });
         Some(self.trials.len() - 1)
     }
 }
@@ -186,8 +217,16 @@ impl Basis {
             time_limit: timed.time_limit,
             delay: timed.delay,
             request_count: timed.rate * timed.time_limit.as_secs_f64(),
+            judges_only_at_end: self.judges_only_at_end,
             max_restarts: (!matches!(self.nodes, NodeKind::Rust)).then(|| starts * size.to_factor()),
             ..PlannedRun::new(scenario, self.nodes)
+        }
+    }
+
+    /// Gives the strict disk to every other run of a strategy that aims crashes, if the hunt may choose it.
+    pub(super) fn prefer_strict_disk(&self, run: &mut PlannedRun, turn: Turn) {
+        if let Some(system) = &mut run.scenario.system {
+            system.strict_disk |= self.draws_disk && turn.in_cycle.is_multiple_of(2);
         }
     }
 
@@ -231,14 +270,18 @@ impl Plan {
             if given.nodes.has_disks() { &[steps::NAME] } else { &[nemesis::NAME, swarm::NAME] };
         let openers =
             Vec::from_iter((0..strategies.len()).filter(|index| openers.contains(&strategies[*index].0)));
-        let deal =
+        let mut deal =
             Deal::new(&Vec::from_iter(strategies.iter().map(|(_, strategy)| strategy.share())), &openers);
+        if !matches!(given.nodes, NodeKind::Rust) {
+            deal = deal.with_broad_start();
+        }
 
         let mut calibrated = planner.to_calibrated();
         calibrated.stress = stress::choose_loads(&planner).ok().map(|[_, largest]| largest);
         let sweep = steps::Sweep::new(&planner).ok();
-        let seeds_for =
-            |sweep: &steps::Sweep| (sweep.share_count * SEEDS_PER_CYCLE).div_ceil(deal.count_seeds(0));
+        let seeds_for = |sweep: &steps::Sweep| {
+            (sweep.count_runs(&planner.basis) * SEEDS_PER_CYCLE).div_ceil(deal.count_seeds(0))
+        };
         calibrated.runs_for_steps = sweep.as_ref().map(seeds_for);
         let steps = sweep.map(|sweep| sweep.to_coverage()).unwrap_or_default();
 
@@ -260,12 +303,18 @@ impl Plan {
         result.reached.steps.add(&self.steps);
         result.not_tried.extend_from_slice(&self.not_tried);
         result.inapplicable.clone_from(&self.inapplicable);
+        result.idle_strategies = self.strategies.iter().map(|(name, _)| (*name).to_owned()).collect();
     }
 
     pub(super) fn to_run(&self, protocol: &dyn Protocol, seed: u64) -> PlannedRun {
         let (index, turn) = self.deal.turn_of(seed);
         let (name, strategy) = &self.strategies[index];
-        PlannedRun { strategy: name, ..strategy.to_run(&self.basis, protocol, turn) }
+        let mut run = PlannedRun { strategy: name, ..strategy.to_run(&self.basis, protocol, turn) };
+        let mut rounds = run.scripts.iter().flat_map(|script| &script.rounds);
+        if rounds.any(|round| matches!(round.rest, Rest::UntilRecovery(_))) {
+            run.load = placement::list_load(&self.basis, protocol, &mut run.scenario);
+        }
+        run
     }
 
     /// Returns the run that replaces one that was too small for a verdict or a fault.

@@ -5,14 +5,12 @@ use super::strategy::Offer;
 
 mod acknowledgements;
 mod actions;
-mod chains;
 mod client_pauses;
 mod failovers;
 mod long_outages;
 pub(super) mod nemesis;
 mod one_kind;
 mod restarts;
-mod slow_faults;
 pub(super) mod steps;
 pub(super) mod stress;
 pub(super) mod swarm;
@@ -22,19 +20,16 @@ pub(super) mod walks;
 type Entry = (&'static str, fn(&Planner<'_>) -> Offer);
 
 /// Of those whose turn comes at once, the first in this list gets the earlier seed.
-pub(super) const ALL: [Entry; 14] = [
+pub(super) const ALL: [Entry; 11] = [
     (steps::NAME, steps::offer),
     ("failovers", failovers::offer),
     (nemesis::NAME, nemesis::offer),
     (swarm::NAME, swarm::offer),
     (walks::NAME, walks::offer),
-    ("chains", chains::offer),
     ("client pauses", client_pauses::offer),
     ("resumed actions", actions::offer),
     (stress::NAME, stress::offer),
     ("restarts", restarts::offer),
     ("long outages", long_outages::offer),
-    ("one kind", one_kind::offer_subtle),
-    ("requested kinds", one_kind::offer_requested),
-    ("slow faults", slow_faults::offer),
+    ("one kind", one_kind::offer),
 ];

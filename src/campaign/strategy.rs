@@ -10,7 +10,7 @@ use crate::run::Protocol;
 
 /// A strategy that applies to a hunt.
 pub(super) trait Strategy: Send + Sync {
-    /// Returns its weight when seeds are dealt. Faults at steps have 8.
+    /// Returns its weight when seeds are dealt. Faults at steps of servers have 10.
     fn share(&self) -> u32;
 
     /// Returns the run of a seed. It must depend on nothing else.

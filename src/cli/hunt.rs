@@ -24,11 +24,12 @@ use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save::EarlyFolder;
-use crate::campaign::hunt::{EndedHunt, Hunt, with_grace};
+use crate::campaign::hunt::{EndedHunt, Hunt, with_grace, with_margin};
 use crate::campaign::plan::deal::SEEDS_PER_SHARD;
 use crate::campaign::plan::kinds;
 use crate::campaign::runner::{Batch, Deadlines, is_endless, seeds_from};
 use crate::campaign::settings::{NodeKind, Settings};
+use crate::cancellation::with_deadline;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
@@ -94,8 +95,8 @@ pub(super) struct Args {
     /// Number of threads (default: number of cores).
     #[arg(long, value_name = "N", value_parser = load::parse_jobs, help_heading = SEEDS)]
     jobs: Option<usize>,
-    /// How long to shrink each different failure: a time, or a number of runs such as 200runs. This comes on
-    /// top of --for. 0s turns shrinking off.
+    /// How long to shrink: a time that all failures share, or a number of runs for each, such as 200runs.
+    /// This comes on top of --for. 0s turns shrinking off.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = FAILURES)]
     budget: Budget,
     /// Also write the result and the failures to this folder.
@@ -185,9 +186,14 @@ fn run_hunt(
     let duration = args.stop.duration.unwrap_or(DEFAULT_DURATION);
     let mut stop = args.stop;
     let mut deadlines = Deadlines::default();
+    let mut deadline = None;
     if is_endless(&seeds) || stop.duration.is_some() {
         let duration = extend_in_tests(duration);
         deadlines.later_runs = Some(started_at + with_grace(duration));
+        deadline = args
+            .budget
+            .to_duration()
+            .and_then(|budget| started_at.checked_add(with_margin(duration + budget)));
         // Only a time that the user has chosen may leave a hunt without a result.
         if subject.program.is_some() && stop.duration.is_some_and(|given| given >= MIN_HELD_DURATION) {
             deadlines.first_runs = deadlines.later_runs;
@@ -208,6 +214,7 @@ fn run_hunt(
             ..stop.to_batch(seeds, args.jobs, interrupt.flag())
         },
         budget: args.budget,
+        deadline,
         logs: logs.with_label("no faults", "no-faults"),
         folder: args.out.as_deref(),
         format_repeat: &|seeds| command_for_part(subject, seeds),
@@ -221,6 +228,7 @@ fn run_hunt(
         seeds,
         first_result_at,
         is_out_of_time,
+        deadline,
         unfinished_traffic,
         notes,
         status,
@@ -279,8 +287,8 @@ fn run_hunt(
         log_failures(protocols, &result, &logs);
     }
     add_cases(&result, suite);
-    let drawn =
-        if args.json { None } else { first_failure.and_then(|failure| failure.into_run(subject, interrupt)) };
+    let draw = || first_failure?.into_run(subject, interrupt);
+    let drawn = if args.json { None } else { with_deadline(deadline, draw) };
     let diagram = drawn.map_or_else(String::new, |(timeline, summary)| {
         let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
         terminal.draw_diagram_without(&[], &timeline, &summary, lines)

@@ -86,7 +86,7 @@ pub(super) fn shrink(
     let interrupt = Interrupt::install()?;
     let mut failing = FailingRun::new(loaded.subject(), &loaded.scenario, progress_output());
     failing.found_lengths.clone_from(&loaded.found.lengths);
-    let limits = SearchLimits { budget: args.budget, jobs: args.jobs, start: args.resume };
+    let limits = SearchLimits { start: args.resume, ..SearchLimits::new(args.budget, args.jobs) };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);
     let text = if args.json {

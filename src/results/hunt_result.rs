@@ -16,6 +16,9 @@ pub(crate) const FORMAT: u32 = 1;
 /// A hunt proves nothing if fewer than one in this many requests are served.
 const MIN_SERVED_SHARE: u64 = 50;
 
+/// A pass is thin if it has tried a smaller share of its steps, in percent.
+const MIN_TRIED_PERCENT: usize = 50;
+
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct HuntResult {
     pub(crate) format: u32,
@@ -59,6 +62,9 @@ pub(crate) struct HuntResult {
     /// The number of runs of each strategy.
     #[serde(default)]
     pub(crate) strategies: BTreeMap<String, u64>,
+    /// The strategies of the plan that have had no seed yet.
+    #[serde(default)]
+    pub(crate) idle_strategies: Vec<String>,
     /// The strategies for which the system has no use, each with the reason.
     #[serde(default)]
     pub(crate) inapplicable: BTreeMap<String, String>,
@@ -237,12 +243,14 @@ impl HuntResult {
             #[serde(flatten)]
             result: HuntResult,
             verdict: Verdict,
+            thin: bool,
             version: &'static str,
         }
         let warning = self.tally.warnings.first().map(|warning| warning.text.clone());
         let json = WithVerdict {
             result: HuntResult { warning, ..self.clone() },
             verdict: self.verdict(),
+            thin: self.is_thin(),
             version: env!("CARGO_PKG_VERSION"),
         };
         serde_json::to_string_pretty(&json).expect("a result can be written as JSON") + "\n"
@@ -276,6 +284,11 @@ impl HuntResult {
         self.judged_fault_runs += other.judged_fault_runs;
         self.system = self.system.take().or(other.system);
         self.scenario = self.scenario.take().or(other.scenario);
+        if self.settings.is_none() {
+            self.idle_strategies = other.idle_strategies;
+        } else if other.settings.is_some() {
+            self.idle_strategies.retain(|name| other.idle_strategies.contains(name));
+        }
         self.settings = self.settings.or(other.settings);
 
         self.not_deterministic = self.not_deterministic.take().or(other.not_deterministic);
@@ -298,8 +311,17 @@ impl HuntResult {
     /// untried.
     pub(crate) fn count_runs_for_steps(&self) -> Option<u64> {
         let count = self.settings?.runs_for_steps?;
-        (self.verdict() == Verdict::Pass && self.tally.runs < count && self.reached.steps.has_untried())
+        (self.verdict() == Verdict::Pass && self.tally.runs < count && self.reached.steps.to_percent() < 100)
             .then_some(count)
+    }
+
+    /// Returns whether a hunt of programs passes, but was too short to say much.
+    /// Nodes in Rust make thousands of runs in the same time, most of which aim at no step.
+    pub(crate) fn is_thin(&self) -> bool {
+        let is_short = self.count_runs_for_steps().is_some()
+            || !self.idle_strategies.is_empty()
+            || self.reached.steps.to_percent() < MIN_TRIED_PERCENT;
+        self.system.is_some() && self.verdict() == Verdict::Pass && is_short
     }
 
     /// Returns why the hunt proves nothing, if it has found no failure and does not pass.

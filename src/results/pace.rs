@@ -120,6 +120,7 @@ const MESSAGES_PER_SAMPLE: u64 = 500;
 pub(crate) struct RequestLog {
     requests: IndexMap<usize, Request>,
     open_count: usize,
+    max_open_count: usize,
     /// The sum of the times for which requests were open.
     open_seconds: f64,
     latest_event: Time,
@@ -129,7 +130,8 @@ pub(crate) struct RequestLog {
     message_count: u64,
     sampled_types: IndexMap<String, u64>,
     pub(crate) has_syncs: bool,
-    /// The usual steps of its requests and timers, if it has no faults.
+    pub(crate) has_children: bool,
+    /// The usual steps of its requests and timers.
     pub(crate) tasks: Vec<UsualTask>,
 }
 
@@ -159,6 +161,11 @@ impl RequestLog {
     /// It is infinite if responses take no time.
     pub(crate) fn measure_capacity(&self, client_count: u32) -> f64 {
         f64::from(client_count) * self.requests.len().max(1) as f64 / self.open_seconds
+    }
+
+    /// Returns the requests per second that the system serves at least, judging by those that overlapped.
+    pub(crate) fn measure_least_capacity(&self) -> f64 {
+        self.measure_capacity(self.max_open_count.max(1) as u32)
     }
 
     /// Returns how the system has dealt with the outage of a node.
@@ -241,6 +248,7 @@ impl Observer for RequestLog {
         match *event {
             TraceEvent::Invoke(operation, _, node, ..) => {
                 self.open_count += 1;
+                self.max_open_count = self.max_open_count.max(self.open_count);
                 self.requests.entry(operation).or_insert(Request { node, sent: now, served: None });
             }
             TraceEvent::Response(operation, _, _, response)

@@ -76,9 +76,10 @@ impl StepCoverage {
             .or_default()
     }
 
-    /// Returns whether some fault has not been tried at some step.
-    pub(crate) fn has_untried(&self) -> bool {
-        self.0.values().flat_map(BTreeMap::values).flat_map(BTreeMap::values).any(|is_tried| !is_tried)
+    /// Returns the share of the pairs of a step and a fault that were tried, in whole percent, rounded down.
+    pub(crate) fn to_percent(&self) -> usize {
+        let pairs = || self.0.values().flat_map(BTreeMap::values).flat_map(BTreeMap::values);
+        (100 * pairs().filter(|is_tried| **is_tried).count()).checked_div(pairs().count()).unwrap_or(100)
     }
 
     pub(crate) fn add(&mut self, other: &StepCoverage) {

@@ -5,6 +5,7 @@ mod explore;
 mod ext4;
 mod hunt;
 mod hunt_plan;
+mod hunt_rules;
 mod known_failures;
 mod steps;
 mod walks;

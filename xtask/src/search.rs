@@ -28,7 +28,8 @@ struct Fixture {
     bugs: &'static [&'static str],
 }
 
-const FIXTURES: [Fixture; 3] = [
+/// The programs that have many steps. The plan was tuned on them.
+const SERVICES: [Fixture; 3] = [
     Fixture {
         name: "service",
         options: "--system service.toml",
@@ -55,6 +56,22 @@ const FIXTURES: [Fixture; 3] = [
     },
 ];
 
+/// Tiny programs, each with a bug that only one rule of the plan finds early.
+const RULES: [Fixture; 8] = [
+    Fixture { name: "store", options: "--system store.toml", bugs: &["warm-up"] },
+    Fixture { name: "tape", options: "--system tape.toml", bugs: &["early-confirm"] },
+    Fixture { name: "index", options: "--system index.toml", bugs: &["removes-first"] },
+    Fixture { name: "clock", options: "--system clock.toml", bugs: &["gives-up"] },
+    Fixture { name: "meter", options: "--system meter.toml", bugs: &["two-reads"] },
+    Fixture { name: "keys", options: "--system keys.toml", bugs: &["no-folder-sync"] },
+    Fixture { name: "mirror", options: "--system mirror.toml", bugs: &["small-ring"] },
+    Fixture { name: "desk", options: "--system desk.toml", bugs: &["late-check-in"] },
+];
+
+fn list_fixtures() -> impl Iterator<Item = &'static Fixture> {
+    SERVICES.iter().chain(&RULES)
+}
+
 /// The first failure of a hunt.
 #[derive(Clone)]
 struct Find {
@@ -73,7 +90,7 @@ struct Benchmark {
 /// # Errors
 /// If a fixture does not compile, a hunt ends without a report, or the last build fails a correct program.
 pub fn run(programs: &[PathBuf], bugs: &[String], limit_seconds: f64) -> Result<()> {
-    let is_known = |bug: &str| bug == NO_BUG || FIXTURES.iter().any(|fixture| fixture.bugs.contains(&bug));
+    let is_known = |bug: &str| bug == NO_BUG || list_fixtures().any(|fixture| fixture.bugs.contains(&bug));
     if let Some(bug) = bugs.iter().find(|bug| !is_known(bug)) {
         return Err(format!("there is no bug `{bug}`; docs/measurements/search.md lists them").into());
     }
@@ -82,33 +99,8 @@ pub fn run(programs: &[PathBuf], bugs: &[String], limit_seconds: f64) -> Result<
 
     let names = Vec::from_iter(programs.iter().map(|program| program.display().to_string()));
     println!("| program | bug | {} |\n|---|---|{}", names.join(" | "), "---|".repeat(names.len()));
-    let mut columns = vec![Vec::new(); programs.len()];
-    for fixture in &FIXTURES {
-        for bug in fixture.bugs.iter().filter(|bug| is_chosen(bug)) {
-            for seed in FIRST_SEEDS {
-                for (program, column) in programs.iter().zip(&mut columns) {
-                    column.push(benchmark.hunt(program, fixture, bug, seed)?);
-                }
-            }
-            print_row(fixture.name, bug, &columns, |column| {
-                format_times(&column[column.len() - FIRST_SEEDS.len()..])
-            });
-        }
-        if let Some(program) = programs.last()
-            && is_chosen(NO_BUG)
-            && benchmark.hunt(program, fixture, NO_BUG, FIRST_SEEDS[0])?.is_some()
-        {
-            return Err(
-                format!("the correct {} fails; see {}", fixture.name, benchmark.folder.display()).into()
-            );
-        }
-    }
-    print_row("all", "found", &columns, |column| {
-        format!("{} of {}", column.iter().flatten().count(), column.len())
-    });
-    print_row("all", "median", &columns, |column| format_times(&[find_median(column)]));
-    print_row("all", "found by", &columns, format_strategies);
-    Ok(())
+    benchmark.print_group("services", &SERVICES, programs, &is_chosen)?;
+    benchmark.print_group("rules", &RULES, programs, &is_chosen)
 }
 
 /// Returns a new folder with the programs and their system files.
@@ -122,13 +114,53 @@ fn compile_fixtures() -> Result<PathBuf> {
         let file = file?;
         std::fs::copy(file.path(), folder.join(file.file_name()))?;
     }
-    for Fixture { name, .. } in FIXTURES {
+    for Fixture { name, .. } in list_fixtures() {
         succeed(Command::new("cc").args(["-o", name, &format!("{name}.c")]).current_dir(&folder))?;
     }
     Ok(folder)
 }
 
 impl Benchmark {
+    /// Prints the rows of the chosen bugs of some fixtures, and their sums.
+    fn print_group(
+        &self,
+        group: &str,
+        fixtures: &[Fixture],
+        programs: &[PathBuf],
+        is_chosen: &dyn Fn(&str) -> bool,
+    ) -> Result<()> {
+        let mut columns = vec![Vec::new(); programs.len()];
+        for fixture in fixtures {
+            for bug in fixture.bugs.iter().filter(|bug| is_chosen(bug)) {
+                for seed in FIRST_SEEDS {
+                    for (program, column) in programs.iter().zip(&mut columns) {
+                        column.push(self.hunt(program, fixture, bug, seed)?);
+                    }
+                }
+                print_row(fixture.name, bug, &columns, |column| {
+                    format_times(&column[column.len() - FIRST_SEEDS.len()..])
+                });
+            }
+            if let Some(program) = programs.last()
+                && is_chosen(NO_BUG)
+                && self.hunt(program, fixture, NO_BUG, FIRST_SEEDS[0])?.is_some()
+            {
+                return Err(
+                    format!("the correct {} fails; see {}", fixture.name, self.folder.display()).into()
+                );
+            }
+        }
+
+        if columns.iter().any(|column| !column.is_empty()) {
+            print_row(group, "found", &columns, |column| {
+                format!("{} of {}", column.iter().flatten().count(), column.len())
+            });
+            print_row(group, "median", &columns, |column| format_times(&[find_median(column)]));
+            print_row(group, "found by", &columns, format_strategies);
+        }
+        Ok(())
+    }
+
     /// Returns the first failure, or `None` if there is none within the limit.
     fn hunt(&self, program: &Path, fixture: &Fixture, bug: &str, seed: u64) -> Result<Option<Find>> {
         let report = self.folder.join("report.json");

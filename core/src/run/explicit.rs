@@ -7,9 +7,11 @@ use super::shrink::record::{RunRecord, RunRecorder};
 use super::variation::rare_path_uses;
 use super::{DrawnSchedule, Protocol, Summary};
 use crate::base::id::ClientId;
+use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario, groups};
+use crate::sim::script::look::MovedRequest;
 use crate::sim::{Observer, TraceEvent, WhenBusy};
 
 /// Returns an equivalent scenario that lists its operations, faults and group members instead of drawing
@@ -49,6 +51,20 @@ pub struct ExplicitScenario {
     pub run_indices: Vec<usize>,
     /// What the shrinker needs of that run.
     pub(super) record: RunRecord,
+}
+
+/// Gives the listed requests of a scenario the times and clients that they had in a run, and sorts them.
+/// Returns the earlier index of each.
+pub fn move_requests(scenario: &mut Scenario, moved: &[MovedRequest]) -> Vec<usize> {
+    let Some(operations) = &mut scenario.operations else { return Vec::new() };
+    for &MovedRequest { index, at, client, node } in moved {
+        operations[index] = ExplicitOperation { at, client, node, ..operations[index].clone() };
+    }
+
+    let mut indices = Vec::from_iter(0..operations.len());
+    indices.cold_sort_by_key(|index| (operations[*index].at, *index));
+    *operations = indices.iter().map(|index| operations[*index].clone()).collect();
+    indices
 }
 
 /// Makes a scenario explicit while it observes a run that is needed anyway.

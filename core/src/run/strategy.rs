@@ -245,8 +245,7 @@ fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<S
     let end = load_start + scale(storm_end(scenario)?.since(load_start), 0.75);
     let period = (load_start + nemesis.delay).min(end)..end;
     let replicas = scenario.members().iter().collect();
-    let scripts = Chains { absences, unit: nemesis.interval, period, replicas, max_outages: u32::MAX }
-        .draw(scenario.seed);
+    let scripts = Chains { absences, unit: nemesis.interval, period, replicas }.draw(scenario.seed);
 
     let calm = Scenario { nemesis: None, ..scenario.clone() };
     let driver = to_driver(&calm, scripts, Clients::Simulated, None).into_shared();

@@ -13,6 +13,7 @@ use std::ops::Range;
 use super::client_sessions::{ClientSessions, SessionAction};
 use super::digest::hash_of_entry;
 use super::pacing::{DueOperation, Pace, Pacing};
+use super::script::look::MovedRequest;
 use super::when_busy::WhenBusy;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
@@ -220,6 +221,16 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.entry_indices.push(None);
         self.pacing.add_operation();
         self.schedule.len() - 1
+    }
+
+    /// Gives an operation of a closed loop that is not due yet an earlier time, and another client.
+    pub(super) fn move_request(&mut self, moved: MovedRequest, now: Time) {
+        if self.pacing.move_operation(moved.index, moved.at, now) {
+            let operation = &mut self.schedule[moved.index];
+            operation.at = moved.at;
+            operation.client = ClientId(moved.client);
+            operation.node = moved.node;
+        }
     }
 
     /// Adds a final operation for each of these times and nodes, each for a new client without state.

@@ -205,6 +205,18 @@ impl Pacing {
         self.unfinished += 1;
     }
 
+    /// Schedules an upcoming operation for another time. Returns `false` if it is not upcoming.
+    pub(super) fn move_operation(&mut self, operation: usize, at: Time, now: Time) -> bool {
+        let Some(old) = self.upcoming.iter().rposition(|(_, other)| *other as usize == operation) else {
+            return false;
+        };
+        let entry = (at, self.upcoming.remove(old).1);
+        let position = self.upcoming.partition_point(|other| *other > entry);
+        self.upcoming.insert(position, entry);
+        self.update_due(now);
+        true
+    }
+
     /// Marks an operation as ended. After the last operation of the load, the final phase follows.
     pub(super) fn end_operation(&mut self, phase: Phase, now: Time) {
         self.unfinished -= 1;

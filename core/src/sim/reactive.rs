@@ -10,7 +10,8 @@ use super::fault::{Fault, FaultTransition, insert_transition};
 use super::faults::FaultSchedule;
 use super::network::Network;
 use super::observer::AttachedObserver;
-use super::script::driver::{SharedDriver, lock_driver};
+use super::script::driver::{Reaction, SharedDriver, lock_driver};
+use super::script::look::MovedRequest;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
@@ -79,12 +80,17 @@ impl AttachedObserver<'_> {
         self.reactor.as_ref().map_or(of_driver, |reactor| reactor.due().min(of_driver))
     }
 
-    fn react(&mut self, at: Time, schedule: &mut FaultSchedule) {
+    /// Schedules a fault that is due, or returns a request that is.
+    fn react(&mut self, at: Time, schedule: &mut FaultSchedule) -> Option<MovedRequest> {
         if let Some(reactor) = self.reactor.as_mut().filter(|reactor| reactor.due() == at) {
             reactor.act(at, schedule);
-        } else if let Some(fault) = self.driver.as_ref().and_then(|driver| lock_driver(driver).act(at)) {
-            schedule.add_reaction(fault);
+            return None;
         }
+        match lock_driver(self.driver.as_ref()?).act(at)? {
+            Reaction::Fault(fault) => _ = schedule.add_reaction(fault),
+            Reaction::Request(moved) => return Some(moved),
+        }
+        None
     }
 }
 
@@ -100,8 +106,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Lets the reactor schedule what it wants for `at`, before the clock gets there.
     pub(super) fn react(&mut self, at: Time) {
-        if let Some(observer) = &mut self.observer {
-            observer.react(at, &mut self.faults);
+        if let Some(observer) = &mut self.observer
+            && let Some(moved) = observer.react(at, &mut self.faults)
+            && const { N::IS_EXTERNAL }
+        {
+            self.clients.move_request(moved, self.now);
         }
         self.update_next_check();
     }

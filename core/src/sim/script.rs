@@ -13,13 +13,16 @@ use super::step::log::can_be_anchored;
 use crate::base::id::{Members, NodeId, by_name};
 use crate::base::time::{Span, Time};
 
+pub(crate) mod aftermath;
 pub(crate) mod chains;
 pub(crate) mod driver;
 pub(crate) mod effect;
+pub(crate) mod look;
 mod player;
 #[cfg(test)]
 mod tests;
 
+use aftermath::Interruption;
 use effect::{Effect, Target};
 
 /// The least time from an event to a fault that responds to it.
@@ -79,13 +82,9 @@ pub enum Cue {
     End,
     /// A step with this name.
     At(Anchor),
-    /// A step of a restart or an action on its own node, whose steps are not known before the run.
-    Within {
-        /// The name of the task.
-        task: String,
-        /// The index of the step, modulo their number in earlier repetitions.
-        index: u64,
-    },
+    /// A step that the restart or the action of the line before it brings about. The line then has the effect
+    /// and the length that go with that step.
+    Observed(Interruption),
     /// A step with a mark.
     /// Of equal steps on one node only the first counts, so frequent ones do not hide others.
     Marked {
@@ -127,6 +126,7 @@ pub struct Line {
 }
 
 /// Faults that follow each other. If a cue does not come, the rest of the round is left out.
+/// A round without lines only keeps the rounds after it from playing before those in front of it.
 #[derive(Clone, Debug)]
 pub struct Round {
     /// What it waits for before its first cue, once the faults of the round before have ended.
@@ -140,9 +140,8 @@ pub struct Round {
 pub enum Rest {
     /// A fixed time.
     For(Span),
-    /// Until a write and further requests have succeeded, if possible at different nodes. Without any
-    /// requests, this time. A system that does not recover gets no further faults, so the checks find it as
-    /// it was.
+    /// Until a [`look`] has ended, or without any requests this time. A look also follows the last round.
+    /// A system that does not recover gets no further faults, so the checks find it as it was.
     UntilRecovery(Span),
 }
 
@@ -167,6 +166,11 @@ impl Line {
     pub fn new(cue: Cue, effect: Effect, target: Target, lasts: Span) -> Line {
         Line { cue, delay: Span::ZERO, effect, target, lasts: Some(lasts), label: None }
     }
+}
+
+impl Round {
+    /// The round without lines.
+    pub const BARRIER: Round = Round { rest: Rest::For(Span::ZERO), lines: Vec::new() };
 }
 
 impl AnchoredFault {

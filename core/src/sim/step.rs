@@ -41,6 +41,9 @@ const MAINTENANCE_TIME: Span = Span::from_secs(1);
 /// Maximum time after which a program that goes on without an input still works on the same task.
 const MAX_INTERRUPTION: Span = Span::from_nanos(500_000);
 
+/// Maximum number of reads of the wall clock that become steps in one instant. A program may poll its clock.
+const MAX_CLOCK_READS: u32 = 100;
+
 /// Something is rare if it happens at most once in this many occasions.
 const RARITY: u32 = 8;
 
@@ -70,6 +73,8 @@ pub enum StepEvent {
     SyncBegins,
     /// A sync of the node ends.
     SyncEnds,
+    /// The node reads the wall clock.
+    ClockRead,
     /// The client has its successful response to a request that it sent at this time.
     Response(Time),
 }
@@ -310,6 +315,13 @@ impl StepFinder {
             }
             _ => None,
         }
+    }
+
+    /// Returns the steps of this many reads of the wall clock.
+    pub(super) fn see_clock_reads(&mut self, now: Time, node: NodeId, count: u32) -> Vec<Step> {
+        let Some(repetition) = self.find_cause(now, node) else { return Vec::new() };
+        let add = |_| self.add(now, node, repetition, StepEvent::ClockRead, format_args!("reads the clock"));
+        (0..count.min(MAX_CLOCK_READS)).filter_map(add).collect()
     }
 
     fn see_timer(&mut self, now: Time, node: NodeId, timer: &dyn fmt::Debug) -> Option<Step> {

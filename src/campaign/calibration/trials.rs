@@ -8,10 +8,11 @@ use crate::campaign::plan::event_budget::EventBudget;
 use crate::campaign::plan::planner::separate_steps;
 use crate::campaign::runner::Deadlines;
 use crate::campaign::settings::Settings;
+use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::results::pace::{Cost, RequestLog};
 use crate::scenario::Scenario;
-use crate::sim::fault::Fault;
+use crate::sim::fault::{Fault, FaultKind};
 
 /// A run with one fault at most.
 #[derive(Clone, PartialEq)]
@@ -63,7 +64,8 @@ impl Trial {
         settings.faults.kinds.clear();
         settings.load.time_limit = Some(self.time_limit);
         let rate = *settings.load.rate.get_or_insert(self.rate);
-        if self.fault.is_none() {
+        // The steps of an outage are not used.
+        if self.fault.as_ref().is_none_or(|fault| matches!(fault.fault, FaultKind::ClockStep(_))) {
             separate_steps(&mut settings);
         }
         if let Some(file) = &mut settings.scenario_file {
@@ -95,7 +97,7 @@ impl<'scope, 'env> Trials<'scope, 'env> {
     /// Returns the result of a trial. Meanwhile, spare jobs make the trials that are `likely` to follow.
     pub(super) fn take(&mut self, trial: &Trial, likely: &[Trial]) -> TrialResult {
         loop {
-            if self.hunt.interrupt.is_set() {
+            if self.hunt.interrupt.is_set() || is_past_deadline() {
                 return Ok(None);
             }
             if let Some(index) = self.ended.iter().position(|(other, _)| other == trial) {

@@ -34,12 +34,6 @@ impl Budget {
         }
     }
 
-    /// Returns what is left after this much real time, but at least half.
-    pub(crate) fn without(self, spent: Duration) -> Budget {
-        let Budget::Time(span) = self else { return self };
-        Budget::Time(Span::from_nanos(span.as_nanos() - (spent.as_nanos() as u64).min(span.as_nanos() / 2)))
-    }
-
     /// Returns the budget for going on: five times as much.
     pub(crate) fn enlarge(self) -> Budget {
         match self {

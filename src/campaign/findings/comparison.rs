@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
-use std::time::Duration;
 
 use rumormill_core::internal::WrongWrites;
 
@@ -13,13 +12,13 @@ use super::budget::Budget;
 use super::{Examiner, FailedRun};
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::needs::Control;
+use crate::cancellation::is_past_deadline;
 use crate::report::failures::has_judged;
 use crate::results::hunt_result::Finding;
-use crate::results::progress::{StatusLine, now};
+use crate::results::progress::StatusLine;
 use crate::results::reach::FaultGroup;
 use crate::scenario::Scenario;
 use crate::sim::fault::Fault;
-use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
 
 /// Number of runs that are compared with a finding even if the budget is used up, and at most.
@@ -75,14 +74,13 @@ impl Examiner<'_> {
                 }
         };
         let candidates = Vec::from_iter(runs.extract_if(.., is_candidate));
-        let started_at = now();
         let mut untested = Vec::new();
         let mut has_same = false;
         let mut has_different = false;
         // Without a search, a finding makes no claim about its faults that could be tested.
         let is_testable = is_searched || !needs_faults;
         let compare = |(): &mut (), (count, run): (u64, FailedRun)| {
-            let is_due = is_testable && self.has_time(count, now() - started_at);
+            let is_due = is_testable && self.has_time(count);
             let comparison = if is_due { self.compare(&run, finding) } else { Comparison::Untested };
             Some((run, comparison))
         };
@@ -127,9 +125,9 @@ impl Examiner<'_> {
     }
 
     /// Returns whether a further run may be compared with a finding, after `count` of them.
-    fn has_time(&self, count: u64, elapsed: Duration) -> bool {
+    fn has_time(&self, count: u64) -> bool {
         let is_within_budget = match self.limits.budget {
-            Budget::Time(span) => elapsed < extend_in_tests(Duration::from_nanos(span.as_nanos())),
+            Budget::Time(_) => self.limits.has_time_left(),
             Budget::Runs(max_count) => count < max_count,
         };
         count < MIN_COMPARISONS || (count < MAX_COMPARISONS && is_within_budget)
@@ -162,7 +160,7 @@ impl Examiner<'_> {
 
     /// Repeats a run with other faults, and looks for its failure.
     pub(super) fn repeat(&self, run: &FailedRun, faults: &[Fault]) -> Repetition {
-        if self.interrupt.is_set() {
+        if self.interrupt.is_set() || is_past_deadline() {
             return Repetition::IsUnclear;
         }
         let protocol = self.sorter.subject.protocol;

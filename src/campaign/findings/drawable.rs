@@ -3,6 +3,7 @@
 use rumormill_core::internal::Timeline;
 
 use crate::campaign::tracing::{self, RecordOptions};
+use crate::cancellation::is_past_deadline;
 use crate::interrupt::Interrupt;
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -17,17 +18,17 @@ pub(crate) enum Drawable {
 
 impl Drawable {
     /// Returns the events and the summary of the failure, which may take one more run.
-    /// `None` after a signal, or if that run does not fail.
+    /// `None` after a signal or the deadline, or if that run does not fail.
     pub(crate) fn into_run(self, subject: Subject, interrupt: &Interrupt) -> Option<(Timeline, Summary)> {
         match self {
             Drawable::Recorded(run) => Some(*run),
-            Drawable::Unrecorded(_) if interrupt.is_set() => None,
+            Drawable::Unrecorded(_) if interrupt.is_set() || is_past_deadline() => None,
             Drawable::Unrecorded(scenario) => {
                 // A user who gives no time for shrinking has none for passing neighbours either.
                 let options =
                     RecordOptions { wants_timeline: true, will_shrink: true, ..RecordOptions::default() };
                 let run = tracing::run(subject.protocol, &scenario, options, interrupt).ok()?;
-                Some((run.timeline?, run.summary))
+                (!is_past_deadline()).then_some((run.timeline?, run.summary))
             }
         }
     }

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::shrink::SearchEnd;
 use crate::campaign::neighbours::{EVENTS_FACTOR, Search, Trial};
+use crate::cancellation::is_past_deadline;
 use crate::interrupt::Interrupt;
 use crate::report::failures::has_judged;
 use crate::results::tally::Cause;
@@ -31,10 +32,11 @@ impl SmallestRun<'_> {
     /// Returns words such as "SLOTS=2" for each setting or rare path that has an alternative without the
     /// failure.
     ///
-    /// After a search that has stopped there is no time to test the variables of a system, so those are named
-    /// that it has not reset to their first value.
+    /// If the search has stopped or the time is over, the variables of a system cannot be tested. Then those
+    /// are named that the search has not reset to their first value.
     pub(super) fn list_needs(&self, end: SearchEnd, interrupt: &Interrupt) -> Vec<String> {
-        let is_cure = |other: &Scenario| !interrupt.is_set() && self.is_cure(other) && !interrupt.is_set();
+        let is_over = || interrupt.is_set() || is_past_deadline();
+        let is_cure = |other: &Scenario| !is_over() && self.is_cure(other) && !is_over();
         let mut needs = Vec::new();
         for Alternatives { words, scenarios } in list_alternatives(self.scenario) {
             if scenarios.iter().any(is_cure) {
@@ -47,12 +49,9 @@ impl SmallestRun<'_> {
             let Some(values) = system.vary.get(&name).filter(|values| values.contains(&drawn)) else {
                 continue;
             };
-            let is_needed = match end {
-                SearchEnd::Finished => {
-                    values.iter().any(|value| *value != drawn && is_cure(&self.with_variable(&name, value)))
-                }
-                SearchEnd::BudgetUsedUp | SearchEnd::Interrupted => values.first() != Some(&drawn),
-            };
+            let is_cured_by = |value: &Value| *value != drawn && is_cure(&self.with_variable(&name, value));
+            let is_needed = (end == SearchEnd::Finished && values.iter().any(is_cured_by))
+                || ((end != SearchEnd::Finished || is_over()) && values.first() != Some(&drawn));
             if is_needed {
                 needs.push(format!("{name}={drawn}"));
             }

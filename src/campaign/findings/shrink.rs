@@ -4,7 +4,7 @@
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rumormill_core::internal::{
     AnchoredFault, Fingerprint, FoundRun, ScenarioFile, Search, SearchError, SearchPosition, Shrunk,
@@ -21,6 +21,7 @@ use crate::base::text::{format_count, shell_word};
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::neighbours::list_found_lengths;
 use crate::campaign::tracing::record_events;
+use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
@@ -39,6 +40,18 @@ pub(crate) struct SearchLimits {
     pub(crate) budget: Budget,
     pub(crate) jobs: Option<usize>,
     pub(crate) start: Option<SearchPosition>,
+    /// When the search stops even if it has not used its budget, because it shares that with others.
+    pub(crate) stop_at: Option<Instant>,
+}
+
+impl SearchLimits {
+    pub(crate) fn new(budget: Budget, jobs: Option<usize>) -> SearchLimits {
+        SearchLimits { budget, jobs, start: None, stop_at: None }
+    }
+
+    pub(super) fn has_time_left(self) -> bool {
+        self.stop_at.is_none_or(|stop_at| now() < stop_at)
+    }
 }
 
 /// A scenario with the summary of its run.
@@ -144,6 +157,9 @@ pub(crate) fn search(
     let jobs = limits.jobs.unwrap_or_else(core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
     let mut observed = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
+    if is_past_deadline() {
+        return Err(Failure::interrupted("the time of the hunt is over"));
+    }
     // A candidate may have further failures. With the identity, its summary begins with this one.
     observed.explicit.scenario = with_identity(observed.explicit.scenario, &observed.summary);
     let ObservedRun { explicit, summary: before } = &observed;
@@ -167,7 +183,7 @@ pub(crate) fn search(
             elapsed.as_secs(),
             limits.budget
         ));
-        elapsed < max_time && !interrupt.is_set()
+        elapsed < max_time && limits.has_time_left() && !interrupt.is_set()
     };
     let search = Search {
         protocol,
@@ -179,7 +195,7 @@ pub(crate) fn search(
         packet_reader: Some(crate::packets::new_reader),
     };
     let mut shrunk = search.run(explicit, before, &mut keep_going);
-    if is_unchecked && matches!(shrunk, Err(SearchError::NotDeterministic(_))) {
+    if is_unchecked && !is_past_deadline() && matches!(shrunk, Err(SearchError::NotDeterministic(_))) {
         is_repeatable = false;
         started_at.set(now());
         shrunk = Search { is_repeatable, ..search }.run(explicit, before, &mut keep_going);
@@ -205,6 +221,7 @@ pub(crate) fn search(
     let must_repeat = is_unchecked && is_repeatable && after.digest != before.digest;
     let repeat = || {
         if must_repeat {
+            // A run that the deadline ends has another digest, so none is pinned.
             is_repeatable = !interrupt.is_set() && protocol.run(&scenario, None, None).digest == after.digest;
         }
     };
@@ -212,6 +229,7 @@ pub(crate) fn search(
         // A long run, which a stopped search may leave, is recorded again near its failure.
         if !timeline.is_complete()
             && let Some(focused) = record_events(protocol, &smallest, &after)
+            && !is_past_deadline()
         {
             timeline = focused;
         }
@@ -377,7 +395,7 @@ mod tests {
             &read(protocol, "lossy", text).unwrap(),
             ProgressOutput::Silent,
         );
-        let limits = SearchLimits { budget: Budget::Runs(1_000), jobs: Some(1), start: None };
+        let limits = SearchLimits::new(Budget::Runs(1_000), Some(1));
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("small.json");
         let result = search(&crate::registry::all(), &mut failing, &path, limits, &signal).unwrap();

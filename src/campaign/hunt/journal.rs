@@ -173,6 +173,7 @@ fn add_run(result: &mut HuntResult, run: &MeasuredRun) {
     result.reached.add(&run.reach);
     result.spins |= run.spins;
     *result.strategies.entry(run.strategy.to_owned()).or_default() += 1;
+    result.idle_strategies.retain(|name| name != run.strategy && name != run.dealt_strategy);
     let is_judged = run.outcome.verdict != Verdict::Unknown && run.outcome.known.unjudged_runs == 0;
     result.judged_fault_runs += u64::from(is_judged && run.reach.fault_count() > 0);
     result.judged_stress_runs +=

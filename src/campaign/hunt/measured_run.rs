@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, WarningTopic,
-    lock_driver, with_abandonment,
+    lock_driver, move_requests, with_abandonment,
 };
 
 use super::repetition::Repetition;
@@ -36,6 +36,8 @@ use crate::workload::Verdict;
 pub(crate) struct MeasuredRun {
     pub(crate) outcome: RunOutcome,
     pub(crate) strategy: &'static str,
+    /// The strategy of its seed. A larger run of another one may have replaced that run.
+    pub(super) dealt_strategy: &'static str,
     pub(crate) reach: Reach,
     pub(crate) busiest: NodeId,
     /// Whether threads of a server have computed without end.
@@ -70,6 +72,7 @@ impl MeasuredRun {
             && let Some(larger) = plan.to_larger_run(subject.protocol, &planned)
         {
             let replaced = std::mem::replace(&mut run, make(&larger));
+            run.dealt_strategy = replaced.strategy;
             run.diverged = run.diverged.or(replaced.diverged);
             // What the nodes did in the smaller run may still point to a bug.
             for warning in replaced.outcome.warnings {
@@ -107,10 +110,9 @@ impl MeasuredRun {
         if subject.program.is_none() && run.has_failed {
             run.repeat(subject, &planned, &summary);
         }
-        if scenario.faults.is_empty() {
-            let load = Time::ZERO + scenario.warmup..summary.storm_end;
-            log.tasks = lock_driver(&driver).to_log().list_usual_tasks(&load);
-        }
+        let load = Time::ZERO + scenario.warmup..summary.storm_end;
+        log.tasks = lock_driver(&driver).to_log().list_usual_tasks(&load);
+        log.has_children = summary.programs.has_children;
         Ok((run, log))
     }
 
@@ -163,6 +165,7 @@ impl MeasuredRun {
             has_passed_check: !summary.programs.passed_checks.is_empty(),
             outcome,
             strategy,
+            dealt_strategy: strategy,
             reach,
             busiest,
             spins,
@@ -266,10 +269,15 @@ fn measure(
         if !planned.scripts.is_empty() {
             explicit.scenario.faults.clone_from(&summary.faults);
         }
+        if let Some(driver) = steering.driver.as_ref().map(lock_driver)
+            && !driver.moved_requests().is_empty()
+        {
+            explicit.run_indices = move_requests(&mut explicit.scenario, driver.moved_requests());
+        }
         if sorter.has_event_budget && !is_used_up(&summary) {
             explicit.scenario.max_events = DEFAULT_MAX_EVENTS;
         }
-        // A failure that was found in time counts, however long the runs take that sort it.
+        // A failure that was found in time counts, so only the deadline ends the runs that sort it.
         with_abandonment(|| false, || run.add_failures(sorter, &explicit, &summary));
     }
     if run.outcome.verdict == Verdict::Unknown {

@@ -82,6 +82,20 @@ impl Deal {
         Deal(runs.into_iter().take(SEEDS_PER_CYCLE as usize).map(|(_, index)| index).collect())
     }
 
+    /// Moves the first run of each strategy before the third run of any. Programs get few runs, and a
+    /// strategy without one finds nothing.
+    pub(super) fn with_broad_start(mut self) -> Deal {
+        let count_before =
+            |place: usize| self.0[..place].iter().filter(|other| **other == self.0[place]).count();
+        let counts = Vec::from_iter((0..self.0.len()).map(count_before));
+        let Some(third) = counts.iter().position(|count| *count == 2) else { return self };
+
+        let mut later = Vec::from_iter(self.0.drain(third..).zip(&counts[third..]));
+        later.cold_sort_by_key(|(_, count)| **count > 0);
+        self.0.extend(later.into_iter().map(|(strategy, _)| strategy));
+        self
+    }
+
     /// Returns the number of seeds that a strategy has in each cycle.
     pub(super) fn count_seeds(&self, strategy: usize) -> u64 {
         self.0.iter().filter(|other| **other == strategy).count() as u64
@@ -108,6 +122,15 @@ mod tests {
         let deal = Deal::new(&[2, 6, 2], &[0]);
         assert_eq!(deal.0[..10], [0, 1, 1, 2, 1, 0, 1, 1, 2, 1]);
         assert_eq!([0, 1, 2].map(|strategy| deal.count_seeds(strategy)), [20, 60, 20]);
+    }
+
+    #[test]
+    fn with_a_broad_start_each_strategy_has_a_run_before_any_has_its_third() {
+        let deal = Deal::new(&[8, 14, 2, 1], &[0]);
+        assert_eq!(deal.0[..6], [0, 1, 1, 0, 1, 0]);
+        let broad = Deal::new(&[8, 14, 2, 1], &[0]).with_broad_start();
+        assert_eq!(broad.0[..7], [0, 1, 1, 0, 2, 3, 1]);
+        assert!((0..4).all(|strategy| broad.count_seeds(strategy) == deal.count_seeds(strategy)));
     }
 
     #[test]

@@ -1,10 +1,16 @@
 //! Chooses the times of the requests of a run.
 //! The requests themselves, their order and their clients stay those of the load.
 
+use rumormill_core::internal::script::{ListedLoad, ListedRequest};
+
+use super::Basis;
+use crate::base::hash::stable_hash;
+use crate::base::json_type::read_type_of_json;
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::run::Protocol;
-use crate::scenario::Scenario;
+use crate::scenario::{ExplicitOperation, Scenario};
+use crate::workload::ReadOrWrite;
 
 /// The longest time from a request to the fault that should interrupt it.
 /// It is halved up to four times, because most requests are quicker.
@@ -19,6 +25,28 @@ fn write_out(protocol: &dyn Protocol, scenario: &mut Scenario) {
     if !operations.is_empty() {
         *scenario = Scenario { operations: Some(operations), nemesis: scenario.nemesis.take(), ..resolved };
     }
+}
+
+/// Lists the requests of a scenario, and returns them in the form in which looks can send them early.
+/// `None` if they must keep their times.
+pub(super) fn list_load(
+    basis: &Basis,
+    protocol: &dyn Protocol,
+    scenario: &mut Scenario,
+) -> Option<ListedLoad> {
+    let order = basis.request_order?;
+    write_out(protocol, scenario);
+    let to_request = |operation: &ExplicitOperation| {
+        let is_read = basis.reads.contains(&read_type_of_json(&operation.request.0));
+        ListedRequest {
+            at: operation.at,
+            client: operation.client,
+            node: operation.node,
+            effect: if is_read { ReadOrWrite::Reads } else { ReadOrWrite::Changes },
+            keys: protocol.keys_of(operation).iter().map(stable_hash).collect(),
+        }
+    };
+    Some(ListedLoad::new(scenario.operations.as_ref()?.iter().map(to_request).collect(), order))
 }
 
 /// Moves up to half of the requests to where they tell most: just before a listed fault, and just after it.

@@ -4,7 +4,9 @@
 //! A setting that the user has given holds in every run. A strategy that needs another value is left out.
 
 use rumormill_core::internal::FaultScope;
-use rumormill_core::internal::script::{Absence, Arrival, StepEvent, Transport, UsualTask};
+use rumormill_core::internal::script::{
+    Absence, Arrival, RequestOrder, StepEvent, TaskClass, Transport, UsualTask,
+};
 
 use super::deal::Size;
 use super::event_budget::EventBudget;
@@ -15,14 +17,15 @@ use crate::campaign::findings::save::has_key;
 use crate::campaign::hunt::Hunt;
 use crate::campaign::settings::{LatencyShape, NodeKind, Settings};
 use crate::campaign::strategy::{Refusal, require};
-use crate::deployment::KindName;
+use crate::deployment::{KindName, REQUESTS};
 use crate::failure::Failure;
 use crate::registry::command;
 use crate::results::hunt_result::{Calibrated, NotTried};
 use crate::results::pace::{Pace, RequestLog, to_time_limit};
 use crate::scenario::Scenario;
-use crate::sim::PacketHost;
 use crate::sim::fault::{Fault, NemesisKind};
+use crate::sim::{FileCall, PacketHost};
+use crate::workload::ReadOrWrite;
 
 /// The least length of a short run, in intervals.
 const SHORT_INTERVALS: u64 = 5;
@@ -41,6 +44,12 @@ const SMALL_BATCH_SIZES: [u32; 2] = [1, 3];
 /// Without one, all steps of a request would share one instant.
 const STEP_LATENCY: Span = Span::from_millis(2);
 
+/// The share of the measured capacity that a light load uses at most.
+const LIGHT_SHARE: f64 = 0.25;
+
+/// The least requests per second of a light load. Slower requests mostly wait for something else than a turn.
+const MIN_LIGHT_RATE: f64 = 0.25;
+
 /// The kinds that need TCP.
 const TCP_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Split, NemesisKind::SilentDrop];
 
@@ -48,6 +57,8 @@ const TCP_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Split, Nem
 pub(crate) struct Measurements {
     /// The run without faults.
     pub(crate) calm: RequestLog,
+    /// The usual tasks with their reads of the wall clock, if the hunt steps clocks.
+    pub(crate) clock_tasks: Vec<UsualTask>,
     pub(crate) pace: Pace,
     /// The outage with which some runs begin, if the failover after it is slow.
     pub(crate) opening: Option<Fault>,
@@ -122,6 +133,9 @@ impl<'a> Planner<'a> {
             variants: Vec::new(),
             opening: None,
             places_requests: false,
+            request_order: None,
+            reads: Vec::new(),
+            judges_only_at_end: false,
             draws_disk: kinds::draws_disk(&given),
         };
         let mut planner = Planner { hunt, given, measured, basis, time_limit, rate, needless_kinds };
@@ -151,6 +165,24 @@ impl<'a> Planner<'a> {
         self.basis.places_requests = self.given.nodes.system_file().is_some()
             && self.given.load.rate.is_none()
             && self.require_open_load().is_ok();
+
+        if let Some(file) = self.given.nodes.system_file() {
+            let has_own_requests = self.given.workload == REQUESTS;
+            self.basis.judges_only_at_end = has_own_requests && !file.checks.is_empty();
+            if self.measured.calm.has_requests() && self.largest().operations.is_none() {
+                let order = if has_own_requests { RequestOrder::Fixed } else { RequestOrder::Free };
+                self.basis.request_order = Some(order);
+            }
+        }
+        for task in &self.measured.calm.tasks {
+            if task
+                .steps
+                .first()
+                .is_some_and(|(step, _)| step.class == TaskClass::Request(ReadOrWrite::Reads))
+            {
+                self.basis.reads.push(task.name.clone());
+            }
+        }
         Ok(())
     }
 
@@ -216,6 +248,27 @@ impl<'a> Planner<'a> {
                 .any(|node| absence.is_allowed(node, &scope))
         };
         kinds.into_iter().flat_map(Absence::list_of).copied().filter(is_allowed).collect()
+    }
+
+    /// Returns whether the calibration has seen anything that a kind of fault could touch.
+    pub(in crate::campaign) fn can_touch(&self, kind: NemesisKind) -> bool {
+        let calm = &self.measured.calm;
+        let has_step = |tasks: &[UsualTask], events: &[StepEvent]| {
+            tasks.iter().flat_map(|task| &task.steps).any(|(step, _)| events.contains(&step.event))
+        };
+        let mut arrivals = list_arrivals(&calm.tasks);
+        match kind {
+            NemesisKind::ClockStep => has_step(&self.measured.clock_tasks, &[StepEvent::ClockRead]),
+            NemesisKind::Disk => calm.has_syncs,
+            NemesisKind::FullDisk => has_step(
+                &calm.tasks,
+                &[FileCall::Create, FileCall::Write, FileCall::Extend].map(StepEvent::Change),
+            ),
+            NemesisKind::KillChild => calm.has_children,
+            NemesisKind::Lookups | NemesisKind::NewAddress => arrivals.next().is_some(),
+            _ if TCP_KINDS.contains(&kind) => arrivals.any(|arrival| arrival.transport == Transport::Segment),
+            _ => true,
+        }
     }
 
     /// Returns the nodes of the roles whose nodes have exchanged messages without faults.
@@ -291,6 +344,13 @@ impl<'a> Planner<'a> {
             Some(rate) => rate.min(wanted),
             None => wanted,
         }
+    }
+
+    /// Like [`choose_rate`](Planner::choose_rate), but well below the capacity of the system, so that it is
+    /// often idle.
+    pub(in crate::campaign) fn choose_light_rate(&self, wanted: f64) -> f64 {
+        let light = LIGHT_SHARE * self.measured.calm.measure_least_capacity();
+        self.choose_rate(wanted.min(((light * 100.0).floor() / 100.0).max(MIN_LIGHT_RATE)))
     }
 
     /// Returns whether every run must have the usual rate.

@@ -1,13 +1,16 @@
-//! Interrupts an action, runs the other actions, runs the first one again, and in the end restarts each role.
+//! Runs an action, interrupts it the next time, runs the other actions, runs the first one again, and in the
+//! end restarts each role.
 //!
 //! What an interrupted action leaves behind does harm only when that action runs again on the same node,
 //! after the data has changed. What an action has not stored shows only after a restart. Random faults rarely
 //! come in these orders.
 
 use rumormill_core::internal::roles_of;
-use rumormill_core::internal::script::{Absence, Cue, Effect, Line, Rest, Round, Script, Target, scale};
+use rumormill_core::internal::script::{
+    Absence, Cue, Effect, Interruptions, Line, Rest, Round, Script, Target, scale,
+};
 
-use super::restarts::to_action_line;
+use super::restarts::{to_action_line, to_interruption};
 use crate::base::rng::Key;
 use crate::base::time::Span;
 use crate::campaign::plan::deal::{Size, Turn};
@@ -54,6 +57,7 @@ impl Strategy for ResumedActions {
 
     fn to_run(&self, basis: &Basis, _: &dyn Protocol, turn: Turn) -> PlannedRun {
         let mut run = basis.begin(&self.timed, turn.seed, Size::Medium);
+        basis.prefer_strict_disk(&mut run, turn);
         let stream = &mut Key::new(turn.seed, "resumed").stream();
         let scope = run.to_scope();
         let mut actions = stream.pick_many(scope.actions.clone(), MAX_ACTIONS.min(scope.actions.len()));
@@ -63,20 +67,28 @@ impl Strategy for ResumedActions {
         }
 
         let outage = Effect::Absence(self.outages[(turn.number % self.outages.len() as u64) as usize]);
-        let to_outage = |cue, target| Line::new(cue, outage.clone(), target, scale(basis.unit, 0.02));
+        let lasts = scale(basis.unit, 0.02);
+        run.interruptions = Interruptions { effects: vec![(outage, lasts)], usual_tasks: None };
         let mut rounds = Vec::new();
         for (name, nodes) in &actions {
-            for node in nodes {
-                let cue = Cue::Within { task: format!("action {name}"), index: stream.next_word() };
-                rounds.push(vec![to_action_line(Cue::Now, name, *node), to_outage(cue, Target::Actor)]);
+            for node in nodes.first().into_iter().chain(nodes) {
+                let interruption = to_interruption(&format!("action {name}"), stream.next_word(), turn.seed);
+                rounds.push(vec![to_action_line(Cue::Now, name, *node), interruption]);
             }
             for (other, nodes) in actions.iter().filter(|(other, _)| other != name) {
                 rounds.extend(nodes.first().map(|node| vec![to_action_line(Cue::Now, other, *node)]));
             }
             rounds.extend(nodes.iter().map(|node| vec![to_action_line(Cue::Now, name, *node)]));
         }
+        // The last outage is a crash if that is allowed, since the actions may not have synced what they did.
+        let last = Effect::Absence(self.outages[self.outages.len() - 1]);
         for nodes in roles_of(&run.scenario).divide(scope.nodes.iter()) {
-            rounds.push(vec![to_outage(Cue::Now, Target::Node(stream.pick_one(&nodes)))]);
+            rounds.push(vec![Line::new(
+                Cue::Now,
+                last.clone(),
+                Target::Node(stream.pick_one(&nodes)),
+                lasts,
+            )]);
         }
 
         // A round that waits in vain for its step takes one and a half gaps.

@@ -33,7 +33,8 @@ const PAUSE_COUNTS: [usize; 2] = [3, 6];
 const REQUEST_COUNT: f64 = 120.0;
 
 struct ClientPauses {
-    timed: TimedScenario,
+    /// A light load, which often leaves the lock free when a paused client returns, and one that may not.
+    loads: [TimedScenario; 2],
     /// The steps after which a client works, each with the length of its pause.
     pauses: Vec<(Anchor, Span)>,
 }
@@ -57,9 +58,10 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let delay = planner.given.faults.delay.unwrap_or_default();
     let seconds = planner.choose_length(most).max(least + delay).as_secs_f64().ceil();
     let time_limit = Span::from_secs(seconds as u64) + delay;
-    let timed = planner
-        .load_for_scripts(time_limit, planner.choose_rate(REQUEST_COUNT / time_limit.as_secs_f64()))?;
-    Ok(Box::new(ClientPauses { timed: planner.with_few_clients(timed), pauses }))
+    let rate = REQUEST_COUNT / time_limit.as_secs_f64();
+    let load = |rate| planner.load_for_scripts(time_limit, rate).map(|timed| planner.with_few_clients(timed));
+    let loads = [load(planner.choose_light_rate(rate))?, load(planner.choose_rate(rate))?];
+    Ok(Box::new(ClientPauses { loads, pauses }))
 }
 
 /// Returns the steps of a write after which its client is silent for a while, and then sends again.
@@ -95,7 +97,7 @@ impl Strategy for ClientPauses {
     }
 
     fn to_run(&self, basis: &Basis, _: &dyn Protocol, turn: Turn) -> PlannedRun {
-        let mut run = basis.begin(&self.timed, turn.seed, Size::Medium);
+        let mut run = basis.begin(&self.loads[(turn.in_cycle % 2) as usize], turn.seed, Size::Medium);
         // An early silence may be the wait for a lock, so the last ones come first.
         let pauses = self.pauses.iter().rev().cycle().skip((turn.number % self.pauses.len() as u64) as usize);
         let to_round = |(anchor, lasts): &(Anchor, Span)| {

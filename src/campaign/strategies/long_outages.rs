@@ -1,10 +1,13 @@
 //! One outage of a minute or more, with few requests, for leases, sessions and reconnects that run out.
+//!
+//! A hunt that lacks that kind, such as one of Maelstrom nodes, gets faults as long as those of `test`.
 
+use crate::base::id::NodeSet;
 use crate::base::rng::Key;
 use crate::base::time::Span;
 use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::series::draw_faults;
+use crate::campaign::plan::series::{draw_faults, list_lasting, take_in_turn};
 use crate::campaign::plan::{Basis, PlannedRun};
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::run::Protocol;
@@ -20,12 +23,24 @@ const REQUEST_COUNT: f64 = 60.0;
 /// How much the idle time of a run may cost, as a multiple of its starts. The shortest is made at any cost.
 const MAX_COST: u64 = 4;
 
+/// The interval of slow faults, and the length of their runs. They are the defaults of `test`.
+const SLOW_INTERVAL: Span = Span::from_secs(10);
+const SLOW_TIME_LIMIT: Span = Span::from_secs(60);
+
+/// The share of the seeds.
+const SHARE: u32 = 2;
+
 struct LongOutages(Vec<TimedScenario>);
+
+/// Faults of one lasting kind.
+struct SlowFaults(TimedScenario);
 
 pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let has_kind =
         planner.largest().nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::LongOutage));
-    require(has_kind, Refusal::System("the hunt lacks that kind"))?;
+    if !has_kind {
+        return offer_slow_faults(planner);
+    }
     planner.require_open_length()?;
     if !planner.basis.kinds.is_empty() {
         planner.require_open_faults()?;
@@ -49,9 +64,38 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     Ok(Box::new(LongOutages(scenarios)))
 }
 
+fn offer_slow_faults(planner: &Planner<'_>) -> Offer {
+    require(
+        !list_lasting(&planner.basis.kinds).is_empty(),
+        Refusal::System("the hunt has no lasting faults"),
+    )?;
+    require(planner.time_limit < SLOW_TIME_LIMIT, Refusal::System("the usual runs are as long"))?;
+    planner.require_open_faults()?;
+    planner.require_open_length()?;
+    require(planner.given.faults.interval.is_none(), Refusal::Choice("the interval is given"))?;
+
+    let mut settings = planner.given.clone();
+    settings.faults.interval = Some(SLOW_INTERVAL);
+    let sparse_rate =
+        (planner.rate * planner.time_limit.as_secs_f64() / SLOW_TIME_LIMIT.as_secs_f64()).ceil();
+    let timed = planner.load(settings, SLOW_TIME_LIMIT, planner.given.load.rate.unwrap_or(sparse_rate))?;
+    Ok(Box::new(SlowFaults(planner.with_few_clients(timed))))
+}
+
+impl Strategy for SlowFaults {
+    fn share(&self) -> u32 {
+        SHARE
+    }
+
+    fn to_run(&self, basis: &Basis, protocol: &dyn Protocol, turn: Turn) -> PlannedRun {
+        let kind = take_in_turn(&list_lasting(&basis.kinds), turn.number);
+        basis.begin(&self.0, turn.seed, Size::Medium).with_one_kind(basis, protocol, kind)
+    }
+}
+
 impl Strategy for LongOutages {
     fn share(&self) -> u32 {
-        2
+        SHARE
     }
 
     fn to_run(&self, basis: &Basis, protocol: &dyn Protocol, turn: Turn) -> PlannedRun {
@@ -63,10 +107,17 @@ impl Strategy for LongOutages {
         let scope = run.to_scope();
         let nodes =
             Vec::from_iter(run.scenario.members().iter().filter(|node| !scope.peers_of(*node).is_empty()));
+        let stream = &mut Key::new(turn.seed, "isolated").stream();
         for fault in &mut faults {
             let is_cut = matches!(fault.fault, FaultKind::Partition(_) | FaultKind::Cut { .. });
             if is_cut && !nodes.is_empty() && basis.nodes.system_file().is_some() {
-                fault.fault = scope.to_isolation(Key::new(turn.seed, "isolated").stream().pick_one(&nodes));
+                fault.fault = scope.to_isolation(stream.pick_one(&nodes));
+            }
+            // Leases and retries run out only on the nodes that stay.
+            if let FaultKind::Kill(absent) | FaultKind::Pause(absent) = &mut fault.fault
+                && run.scenario.members().iter().all(|node| absent.contains(node))
+            {
+                *absent = NodeSet::from_nodes([stream.pick_one(&Vec::from_iter(absent.iter()))]);
             }
         }
         run.replace_nemesis(faults);

@@ -15,39 +15,47 @@ use crate::sim::fault::NemesisKind;
 /// Splits need none, because they accompany a third of all runs.
 const SUBTLE_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Stop, NemesisKind::OneClient];
 
-/// The share of each kind that is drawn only on request. With all kinds, they have about half of the runs.
-const SHARE_OF_REQUESTED_KIND: u32 = 4;
+/// The share of all default kinds together, and of each kind that is drawn only on request.
+const SHARE_OF_DEFAULTS: u32 = 2;
+const SHARE_OF_REQUESTED_KIND: u32 = 3;
+
+/// The least number of runs in a cycle before a kind gets one that has found nothing to touch so far.
+/// The calibration is short, so it may have missed that.
+const EARLY_RUNS: usize = 8;
 
 struct OneKind {
-    kinds: Vec<NemesisKind>,
-    share: u32,
-    size: Size,
+    /// The kinds that can touch what the calibration has seen, and all.
+    promising: Vec<NemesisKind>,
+    all: Vec<NemesisKind>,
 }
 
-pub(super) fn offer_subtle(planner: &Planner<'_>) -> Offer {
-    let kinds = Vec::from_iter(SUBTLE_KINDS.into_iter().filter(|kind| planner.basis.kinds.contains(kind)));
-    require(!kinds.is_empty(), Refusal::System("the hunt has no resets, stops or faults of one client"))?;
+pub(super) fn offer(planner: &Planner<'_>) -> Offer {
+    let kinds = &planner.basis.kinds;
+    let mut all = Vec::from_iter(kinds.iter().copied().filter(|kind| is_requested(*kind) && kinds.len() > 1));
+    all.extend(SUBTLE_KINDS.into_iter().filter(|kind| kinds.contains(kind)));
+    let promising = Vec::from_iter(all.iter().copied().filter(|kind| planner.can_touch(*kind)));
+    require(
+        !promising.is_empty(),
+        Refusal::System("the calibration has seen nothing that its kinds could touch"),
+    )?;
     planner.require_open_faults()?;
-    Ok(Box::new(OneKind { kinds, share: 2, size: Size::Short }))
+    Ok(Box::new(OneKind { promising, all }))
 }
 
-pub(super) fn offer_requested(planner: &Planner<'_>) -> Offer {
-    let is_requested =
-        |kind: &NemesisKind| KindRow::of(*kind).drawn != Drawn::ByDefault && *kind != NemesisKind::Suspend;
-    let kinds = Vec::from_iter(planner.basis.kinds.iter().copied().filter(is_requested));
-    require(!kinds.is_empty(), Refusal::System("the hunt has only default kinds"))?;
-    require(planner.basis.kinds.len() > 1, Refusal::System("the hunt has only one kind"))?;
-    planner.require_open_faults()?;
-    Ok(Box::new(OneKind { share: SHARE_OF_REQUESTED_KIND * kinds.len() as u32, kinds, size: Size::Medium }))
+fn is_requested(kind: NemesisKind) -> bool {
+    KindRow::of(kind).drawn != Drawn::ByDefault && kind != NemesisKind::Suspend
 }
 
 impl Strategy for OneKind {
     fn share(&self) -> u32 {
-        self.share
+        let requested_count = self.promising.iter().filter(|kind| is_requested(**kind)).count() as u32;
+        SHARE_OF_DEFAULTS + SHARE_OF_REQUESTED_KIND * requested_count
     }
 
     fn to_run(&self, basis: &Basis, protocol: &dyn Protocol, turn: Turn) -> PlannedRun {
-        let run = basis.begin(basis.usual(self.size), turn.seed, self.size);
-        run.with_one_kind(basis, protocol, take_in_turn(&self.kinds, turn.number))
+        let is_early = turn.in_cycle < EARLY_RUNS.max(2 * self.promising.len()) as u64;
+        let kind = take_in_turn(if is_early { &self.promising } else { &self.all }, turn.number);
+        let size = if kind.is_some_and(is_requested) { Size::Medium } else { Size::Short };
+        basis.begin(basis.usual(size), turn.seed, size).with_one_kind(basis, protocol, kind)
     }
 }

@@ -2,32 +2,42 @@
 //! A request has few steps, and a fault at a random time mostly falls between two requests.
 //!
 //! The run without faults shows the steps, and [`pairs`] lists the faults that apply to each. A run tries one
-//! share of these pairs, one after the other in one boot. Consecutive runs take the next shares.
+//! share of these pairs, one after the other in one boot. Consecutive runs take the next shares, and the
+//! first one has an [`opening`].
 
+use std::collections::BTreeSet;
+
+use rumormill_core::internal::roles_of;
 use rumormill_core::internal::script::{
-    Absence, Cue, Effect, Line, Mark, Rest, Round, Script, Target, UsualTask, scale,
+    Absence, Cue, Effect, Line, Mark, Rest, Round, Script, StepEvent, Target, UsualTask, scale,
 };
 
+use super::acknowledgements;
 use crate::base::rng::{Key, Stream};
 use crate::base::sort::ColdSort as _;
 use crate::base::time::Span;
-use crate::campaign::plan::Trial;
 use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::{Planner, TimedScenario};
 use crate::campaign::plan::{Basis, PlannedRun};
 use crate::campaign::settings::NodeKind;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
-use crate::results::step_coverage::StepCoverage;
+use crate::results::step_coverage::{StepCoverage, StepFault};
 use crate::run::Protocol;
 
+mod clock_reads;
+mod opening;
 pub(super) mod pairs;
 
+use clock_reads::ClockRead;
 use pairs::{Aim, Pair};
 
 pub(in crate::campaign) const NAME: &str = "steps";
 
 /// Maximum number of pairs in a run of programs that restart a node.
 const MAX_OUTAGES: usize = 9;
+
+/// Maximum number of steps of the clock in a run. Some programs read it hundreds of times for one request.
+const MAX_CLOCK_STEPS: usize = 10;
 
 /// The length of a run of servers in units, its requests in each unit, and the bounds of their number.
 const UNITS: f64 = 50.0;
@@ -37,6 +47,9 @@ const REQUEST_COUNTS: [f64; 2] = [100.0, 400.0];
 /// About how many requests pass until the step of a pair comes, and until the system has recovered from its
 /// fault.
 const REQUESTS_PER_PAIR: f64 = 5.0;
+
+/// The least time for which a pair waits for a request, in requests. A look leaves a gap in the load.
+const PATIENCE_REQUESTS: f64 = 8.0;
 
 /// The share of the load in which there are faults. Later requests reveal the damage.
 const FAULT_SHARE: f64 = 0.93;
@@ -51,8 +64,9 @@ pub(in crate::campaign) struct Sweep {
     /// The pairs that restart a node, and the others. Their order is random, but the same in all runs.
     outages: Vec<Pair>,
     others: Vec<Pair>,
-    /// The number of runs that together try all pairs.
-    pub(in crate::campaign) share_count: u64,
+    clock_reads: Vec<ClockRead>,
+    /// The number of runs among which the pairs are divided.
+    share_count: u64,
     share: u32,
 }
 
@@ -63,7 +77,11 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
 impl Sweep {
     pub(in crate::campaign) fn new(planner: &Planner<'_>) -> Result<Sweep, Refusal> {
         let all = pairs::list_pairs(planner);
-        require(!all.is_empty(), Refusal::System("no fault of the hunt applies to a step"))?;
+        let mut clock_reads = clock_reads::list_reads(planner);
+        require(
+            !all.is_empty() || !clock_reads.is_empty(),
+            Refusal::System("no fault of the hunt applies to a step"),
+        )?;
         planner.require_scripts()?;
         let mut latencies = planner.list_latencies().peekable();
         let is_instant = latencies.peek().is_some() && latencies.all(|latency| latency.is_zero());
@@ -77,6 +95,7 @@ impl Sweep {
         let stream = &mut Key::new(0, "pairs").stream();
         stream.shuffle(&mut outages);
         stream.shuffle(&mut others);
+        stream.shuffle(&mut clock_reads);
 
         let tasks = planner.measured.calm.tasks.clone();
         let unit = planner.basis.unit;
@@ -88,7 +107,12 @@ impl Sweep {
                 + tasks[pair.task].period.as_secs_f64() / 2.0
         };
         let seconds: f64 = outages.iter().chain(&others).map(to_seconds).sum();
-        let seconds_of_run = FAULT_SHARE * timed.time_limit.as_secs_f64() - timed.delay.as_secs_f64();
+        let mut seconds_of_run = FAULT_SHARE * timed.time_limit.as_secs_f64() - timed.delay.as_secs_f64();
+        let of_clock = clock_reads
+            .iter()
+            .take(MAX_CLOCK_STEPS)
+            .map(|read| rest_seconds + read.to_length(unit).as_secs_f64());
+        seconds_of_run -= of_clock.sum::<f64>().min(seconds_of_run / 2.0);
         let mut share_count = ((seconds / seconds_of_run.max(rest_seconds)).ceil() as usize).max(1);
         let is_rust = matches!(planner.given.nodes, NodeKind::Rust);
         if !is_rust {
@@ -96,8 +120,28 @@ impl Sweep {
         }
 
         let absences = planner.list_absences();
-        let share = if is_rust { 4 } else { 8 };
-        Ok(Sweep { timed, tasks, absences, outages, others, share_count: share_count as u64, share })
+        // Most bugs of programs with disks show at a step.
+        let share = match planner.given.nodes {
+            NodeKind::Rust => 4,
+            nodes if nodes.has_disks() => 10,
+            NodeKind::Program { .. } | NodeKind::Servers(_) => 8,
+        };
+        Ok(Sweep {
+            timed,
+            tasks,
+            absences,
+            outages,
+            others,
+            clock_reads,
+            share_count: share_count as u64,
+            share,
+        })
+    }
+
+    /// Returns about how many of its runs try all pairs.
+    pub(in crate::campaign) fn count_runs(&self, basis: &Basis) -> u64 {
+        let for_outages = if basis.judges_only_at_end { self.list_last_outages().len() } else { 0 };
+        self.share_count.max(for_outages.max(self.clock_reads.len().div_ceil(MAX_CLOCK_STEPS)) as u64)
     }
 
     /// Returns all pairs, of which none is tried.
@@ -109,6 +153,9 @@ impl Sweep {
         for pair in self.outages.iter().chain(&self.others) {
             let [task, step] = pair.to_names(&self.tasks);
             coverage.entry(&task, pair.fault, &step);
+        }
+        for ClockRead { names: [task, step], .. } in &self.clock_reads {
+            coverage.entry(task, StepFault::ClockStep, step);
         }
         coverage
     }
@@ -128,6 +175,55 @@ impl Sweep {
         stream.shuffle(&mut own);
         own.cold_sort_by_key(|pair| !(pair.uses_disk && pair.fault.is_outage()));
         [own, spare].concat()
+    }
+
+    /// Returns each outage once, in the order in which they end runs: first the crashes at steps on a disk.
+    fn list_last_outages(&self) -> Vec<Pair> {
+        let mut pairs = self.outages.clone();
+        pairs.cold_sort_by_key(|pair| (!pair.uses_disk, pair.fault != StepFault::Crash));
+        let mut seen = BTreeSet::new();
+        pairs.retain(|pair| seen.insert((pair.fault, pair.to_names(&self.tasks))));
+        pairs
+    }
+
+    /// Returns the pairs of a run in groups, each of which ends before the next begins.
+    ///
+    /// A restart may repair earlier damage. So if checks only run at the end, the outages come first, and
+    /// each is the last one in some run. Those of its role come just before it.
+    fn list_groups(&self, run: &PlannedRun, turn: Turn, stream: &mut Stream) -> Vec<Vec<Pair>> {
+        let share = self.take_share(turn, stream);
+        let lasts = if run.judges_only_at_end { self.list_last_outages() } else { Vec::new() };
+        // The first run of each cycle ends with one of the most promising.
+        let best_count =
+            lasts.iter().take_while(|pair| pair.uses_disk && pair.fault == lasts[0].fault).count();
+        let choice_count = if turn.in_cycle == 0 { best_count } else { lasts.len() };
+        let Some(last) = lasts.get(turn.find_start(choice_count, 1)) else { return vec![share] };
+
+        let roles = roles_of(&run.scenario);
+        let role_of = |pair: &Pair| roles.name_of(pair.to_node(&self.tasks));
+        let (outages, others): (Vec<Pair>, Vec<Pair>) =
+            share.into_iter().partition(|pair| pair.fault.is_outage());
+        let (of_its_role, of_other_roles) =
+            outages.into_iter().partition(|pair| role_of(pair) == role_of(last));
+        vec![of_other_roles, of_its_role, vec![*last], others]
+    }
+
+    /// Returns the lines of a run that step the clock.
+    fn draw_clock_steps(
+        &self,
+        run: &mut PlannedRun,
+        aim: &Aim<'_>,
+        turn: Turn,
+        stream: &mut Stream,
+    ) -> Vec<Line> {
+        let count = self.clock_reads.len().min(MAX_CLOCK_STEPS);
+        let reads = self.clock_reads.iter().cycle().skip(turn.find_start(self.clock_reads.len(), count));
+        let mut lines = Vec::new();
+        for read in reads.take(count) {
+            let Some(line) = read.to_line(aim, stream) else { continue };
+            lines.push(Line { label: run.add_trial(StepFault::ClockStep, read.names.clone()), ..line });
+        }
+        lines
     }
 
     /// Returns the script for work that only some requests cause, such as a compaction.
@@ -170,10 +266,12 @@ fn load(planner: &Planner<'_>) -> Result<TimedScenario, Refusal> {
     if planner.is_rate_given() {
         wanted = wanted.min(scale(Span::from_secs(1), most / planner.rate));
     }
+    wanted = wanted
+        .max(scale(Span::from_secs(1), least / planner.choose_light_rate(most)).min(scale(wanted, 4.0)));
     let time_limit = planner.choose_length(wanted);
     let rate = (REQUESTS_PER_UNIT / planner.basis.unit.as_secs_f64()).max(least / time_limit.as_secs_f64());
     let rate = rate.min(most / time_limit.as_secs_f64());
-    Ok(planner.with_few_clients(planner.load_for_scripts(time_limit, planner.choose_rate(rate))?))
+    Ok(planner.with_few_clients(planner.load_for_scripts(time_limit, planner.choose_light_rate(rate))?))
 }
 
 impl Strategy for Sweep {
@@ -185,26 +283,56 @@ impl Strategy for Sweep {
         let mut run = basis.begin(&self.timed, turn.seed, Size::Medium);
         let stream = &mut Key::new(turn.seed, "steps").stream();
         let scenario = run.scenario.clone();
-        let aim =
-            Aim { scenario: &scenario, scope: run.to_scope(), absences: &self.absences, unit: basis.unit };
+        let aim = Aim {
+            scenario: &scenario,
+            scope: run.to_scope(),
+            absences: &self.absences,
+            actions: run.list_actions(basis),
+            unit: basis.unit,
+        };
 
-        let mut rounds = Vec::new();
+        let mut groups = Vec::new();
         let mut longest_period = Span::ZERO;
-        for pair in self.take_share(turn, stream) {
-            let task = &self.tasks[pair.task];
-            let Some(mut line) = aim.to_line(pair, task, stream) else { continue };
-            line.label = run.add_trial(Trial { fault: pair.fault, step: Some(pair.to_names(&self.tasks)) });
-            rounds.push(Round { rest: Rest::UntilRecovery(basis.unit), lines: vec![line] });
-            longest_period = longest_period.max(task.period);
+        for pairs in self.list_groups(&run, turn, stream) {
+            let mut lines = Vec::new();
+            for pair in pairs {
+                let task = &self.tasks[pair.task];
+                let Some(line) = aim.to_line(pair, task, stream) else { continue };
+                lines.push(Line { label: run.add_trial(pair.fault, pair.to_names(&self.tasks)), ..line });
+                longest_period = longest_period.max(task.period);
+            }
+            groups.push(lines);
+        }
+        groups.insert(groups.len() - 1, self.draw_clock_steps(&mut run, &aim, turn, stream));
+        if turn.in_cycle == 0 && run.nodes.has_disks() {
+            basis.prefer_strict_disk(&mut run, turn);
+            groups.insert(0, opening::list_lines(&aim, &self.tasks, stream));
         }
 
-        let patience = scale(basis.unit, 2.0).max(scale(longest_period, 1.5));
+        let mut rounds = Vec::new();
+        for lines in groups {
+            if !rounds.is_empty() && !lines.is_empty() {
+                rounds.push(Round::BARRIER);
+            }
+            let rest = Rest::UntilRecovery(basis.unit);
+            rounds.extend(lines.into_iter().map(|line| Round { rest, lines: vec![line] }));
+        }
+
+        let mut patience = scale(basis.unit, 2.0).max(scale(longest_period, 1.5));
+        if self.tasks.iter().any(|task| task.period.is_zero()) {
+            patience = patience.max(scale(Span::from_secs(1), PATIENCE_REQUESTS / self.timed.rate));
+        }
         run.scripts.push(Script {
             rounds,
             period: run.to_fault_period(FAULT_SHARE),
             patience,
             replicas: Vec::new(),
         });
+        acknowledgements::add_script(&mut run, basis);
+        if self.tasks.iter().flat_map(|task| &task.steps).any(|(step, _)| step.event == StepEvent::SyncBegins)
+        {
+            acknowledgements::add_slow_syncs(&mut run, basis);
+        }
         run.scripts.extend(self.draw_rare_outages(&run, basis.unit, stream));
         run
     }

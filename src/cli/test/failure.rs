@@ -177,7 +177,7 @@ impl VirtualTest<'_> {
         failing: &mut FailingRun,
         saved_path: &Path,
     ) -> Result<ShrinkResult, Failure> {
-        let limits = SearchLimits { budget: self.args.budget, jobs: self.args.jobs, start: None };
+        let limits = SearchLimits::new(self.args.budget, self.args.jobs);
         let subject = std::mem::replace(&mut failing.subject, hide_known_failures(self.sorter));
         let result =
             search(self.built_in, failing, &saved_path.with_extension("small.json"), limits, self.interrupt);

@@ -3,6 +3,8 @@
 
 use std::net::Ipv4Addr;
 
+use rumormill_core::internal::lock_driver;
+
 use super::one_client::Aim;
 use super::scripts::advise_on_shell_status;
 use super::site::Site;
@@ -66,6 +68,9 @@ impl Servers {
 
     /// Logs the result of an action. It may fail, because another fault may be under way, but it must exist.
     pub(super) fn end_action(&mut self, index: usize, end: &TaskEnd, ctx: &NodeContext<'_>) {
+        if let Some(driver) = &self.site.run.driver {
+            lock_driver(driver).see_end_of_action(ctx.me());
+        }
         let Some((action, Some(command))) = self.site.find_action(index) else { return };
         let (name, status) = (printable(&action.name), end.status);
         for line in &end.stderr {

@@ -4,7 +4,7 @@
 use std::io;
 use std::sync::Arc;
 
-use rumormill_core::internal::{LineKind, LogQueue, LogSink, ProgramIncidents, log_queue};
+use rumormill_core::internal::{LineKind, LogQueue, LogSink, ProgramIncidents, SharedDriver, log_queue};
 use rumormill_linux::message_bytes;
 use rustix::io::Errno;
 
@@ -68,6 +68,8 @@ pub(crate) struct RunState {
     /// The processor that the simulator and its programs share until the end of the run.
     pub(crate) processor: Option<PinnedCpu>,
     pub(crate) inspection: Option<Inspection>,
+    /// The driver of the run, for what no event of the simulator shows.
+    pub(crate) driver: Option<SharedDriver>,
 }
 
 /// How often a node has started, and how far its latest startup has progressed.
@@ -123,6 +125,7 @@ impl RunState {
             violations: ViolationLog::default(),
             client_timeout: (!may_delay_nodes(setup, system)).then_some(setup.timeout),
             incidents: ProgramIncidents::default(),
+            driver: None,
             check_warnings: Warnings::new(),
             baseline: Baseline::default(),
             secrets: Secrets::new(&system.secrets),

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use rumormill_core::internal::{
     Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
     SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits, check_simulation,
-    excuse_refusals, list_faults, lock_driver, run_with_guard, set_disk_counters, stop_evidence, to_driver,
-    with_driver, with_next_observer, with_reactor,
+    excuse_refusals, list_faults, lock_driver, move_requests, run_with_guard, set_disk_counters,
+    stop_evidence, to_driver, with_driver, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -185,7 +185,13 @@ impl SingleRun<'_> {
 
         let explanations = Explanations { incidents, tolerated_violations, warnings, hang, sends_forever };
         let secrets = run.state.lock().run().secrets.clone();
+        let too_late = run.guard.cancellation.check_deadline();
         let mut summary = self.explain(summary, run, explanations);
+        // The deadline may also have ended a run with which this one was compared.
+        if let Some(problem) = too_late {
+            summary.verdict = Verdict::Unknown;
+            summary.problems = vec![problem];
+        }
         if let Some(driver) = driver
             && summary.verdict == Verdict::Fail
         {
@@ -269,6 +275,7 @@ impl SingleRun<'_> {
         run.inspection = pool.replace_inspection(None);
         run.baseline = self.extras.baseline.cloned().unwrap_or_default();
         let driver = steering.driver.or_else(|| self.new_step_recorder());
+        run.driver.clone_from(&driver);
         if reactor.is_some() || has_scripts(driver.as_ref()) {
             run.expect_delays();
         }
@@ -451,7 +458,13 @@ impl SingleRun<'_> {
 
     /// Returns the scenario with the requests of this run and these faults written out.
     pub(super) fn to_plain_scenario(self, faults: Vec<Fault>) -> Scenario {
-        let resolved = self.protocol.resolve(self.scenario).unwrap_or_else(|| self.scenario.clone());
+        let mut resolved = self.protocol.resolve(self.scenario).unwrap_or_else(|| self.scenario.clone());
+        if let Some(driver) = self.extras.steering.and_then(|steering| steering.driver.as_ref()) {
+            let driver = lock_driver(driver);
+            if !driver.moved_requests().is_empty() {
+                move_requests(&mut resolved, driver.moved_requests());
+            }
+        }
         Scenario { faults, nemesis: None, ..resolved }
     }
 

@@ -42,7 +42,7 @@ pub(crate) fn format_hunt(
     screen.verdict_with_sentence(
         result.verdict(),
         "",
-        &join_facts([&outcome, &known.describe_count(), &result.subject, cost]),
+        &join_facts([&outcome, &describe_thinness(result), &known.describe_count(), &result.subject, cost]),
         &sentence,
     );
     for (number, finding) in (1..).zip(&result.failures) {
@@ -78,6 +78,15 @@ pub(crate) fn format_hunt(
     let unfinished = result.failures.iter().find_map(|finding| finding.continue_command.as_ref());
     screen.add_rows(unfinished.map(|command| Row::command("continue", command)));
     screen.finish()
+}
+
+/// Returns words such as "thin: 12 % of steps tried", or none unless the pass is thin.
+fn describe_thinness(result: &HuntResult) -> String {
+    match result.reached.steps.to_percent() {
+        _ if !result.is_thin() => String::new(),
+        100 => "thin: some strategies had no run".to_owned(),
+        percent => format!("thin: {percent} % of steps tried"),
+    }
 }
 
 /// Returns words such as "10 runs and 1 calibration run".
@@ -233,6 +242,11 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
 /// Says what a hunt that passes has left out. Entries with the same reason share it.
 fn describe_untried(result: &HuntResult) -> Option<String> {
     let mut by_reason: IndexMap<&str, Vec<&str>> = IndexMap::default();
+    if result.is_thin() {
+        for name in &result.idle_strategies {
+            by_reason.entry("no run yet").or_default().push(name);
+        }
+    }
     for entry in &result.not_tried {
         by_reason.entry(&entry.why).or_default().push(&entry.what);
     }

@@ -60,9 +60,15 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
         let test = run(&workspace, &format!("test {options} --env {variable}"));
         let hunt = run(&workspace, &format!("hunt {options} --env {variable} --budget 0s"));
         assert_eq!([test.code, hunt.code], [code; 2], "{test:?} {hunt:?}");
-        for key in ["verdict", "runs", "unknown", "warnings"] {
+        for key in ["verdict", "runs", "unknown"] {
             assert_eq!(test.json()[key], hunt.json()[key], "{variable}: {key}");
         }
+        // The texts have the times of requests, which a hunt may move.
+        let [of_test, of_hunt] = [&test, &hunt].map(|output| {
+            let warnings = output.json()["warnings"].as_array().cloned().unwrap_or_default();
+            Vec::from_iter(warnings.iter().map(|warning| [warning["kind"].clone(), warning["runs"].clone()]))
+        });
+        assert_eq!(of_test, of_hunt, "{variable}");
         if variable == "MODE=refuses" {
             assert_says(&hunt, 0, &["no `drop` succeeded"]);
         }

@@ -55,7 +55,7 @@ fn a_correct_service_passes_with_all_steps_tried() {
     let Some(workspace) = planted("service") else { return };
     assert_a_seed_says(
         &workspace,
-        expect!["0"],
+        expect!["6"],
         &format!("{SERVICE} --nemesis pause"),
         0,
         &["add: all 7 steps with pauses", "read: all 4 steps with pauses"],
@@ -101,7 +101,7 @@ fn a_saved_run_of_steps_or_failovers_has_the_same_history() {
     let check = "checks.sum = 'test $(wc -l <$RUMORMILL_HISTORY) -lt 42 || { cksum; exit 1; }'";
     for (name, strategy, seed) in [
         ("service", "steps", expect!["0"]),
-        ("service", "restarts", expect!["5"]),
+        ("service", "restarts", expect!["4"]),
         ("raft", "failovers", expect!["1"]),
     ] {
         let Some(workspace) = planted(name) else { return };
@@ -187,7 +187,7 @@ fn an_interrupted_action_runs_again_on_the_same_node_and_a_restart_follows() {
 
 #[test]
 fn an_acknowledgement_without_a_sync_is_followed_by_a_power_loss() {
-    for (name, bug, seed) in [("service", "no-sync", 1), ("raft", "follower-no-sync", 11)] {
+    for (name, bug, seed) in [("service", "no-sync", 1), ("raft", "follower-no-sync", 0)] {
         let Some(workspace) = planted(name) else { return };
         let run = |command: &str| workspace.shell(command);
         let hunt = format!(
@@ -209,7 +209,8 @@ fn a_client_that_works_under_a_lease_is_paused_until_that_has_expired() {
     }
     let workspace = Workspace::with("rumormill.toml", include_str!("../../fixtures/lease/rumormill.toml"));
     workspace.write("lease.py", include_str!("../../fixtures/lease/lease.py"));
-    let seed = assert_a_seed_says(&workspace, expect!["2"], "", 0, &["faults of one client"]);
+    let (seed, fenced) = hunt_with(&workspace, "client pauses", expect!["3"], "");
+    assert_eq!(fenced["verdict"], "pass");
 
     let broken = hunt(&workspace, &format!("--seed {seed} --env BUG=unfenced --budget 0s"));
     assert_says(&broken, 1, &["acknowledged value", "with faults of one client"]);
@@ -236,7 +237,7 @@ fn with_all_kinds_some_early_runs_have_only_one() {
 #[test]
 fn a_long_outage_needs_no_option_and_can_be_the_only_kind() {
     let Some(workspace) = planted("service") else { return };
-    assert_a_seed_says(&workspace, expect!["9"], SERVICE, 0, &["1 long outage"]);
+    assert_a_seed_says(&workspace, expect!["6"], SERVICE, 0, &["1 long outage"]);
     assert_says(
         &hunt(&workspace, &format!("{SERVICE} --seeds 0..3 --nemesis long-outage")),
         0,
@@ -252,7 +253,7 @@ fn a_node_that_never_resends_fails_within_a_few_seeds() {
     assert_says(&hunt(&workspace, &format!("{broken} --seeds 0..5 --budget 0s")), 1, &["wrong final sum"]);
 
     let with_kind =
-        |kind| hunt(&workspace, &format!("{broken} --seeds 0..20 --budget 200runs --nemesis {kind}"));
+        |kind| hunt(&workspace, &format!("{broken} --seeds 0..40 --budget 200runs --nemesis {kind}"));
     assert_says(&with_kind("flaky"), 1, &["failure 1 needs link faults", "--nemesis partition,pause"]);
     assert!(!with_kind("partition").contains("Maelstrom"));
 }

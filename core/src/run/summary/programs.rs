@@ -32,6 +32,8 @@ pub struct ProgramIncidents {
     pub quotes: Vec<LogQuote>,
     /// Whether client programs have sent the requests. Maelstrom cannot make such a run.
     pub has_client_programs: bool,
+    /// Whether a server or a node had a child process when the run ended.
+    pub has_children: bool,
     /// The names of the checks of a system file that have passed.
     pub passed_checks: Vec<&'static str>,
     /// The types of the requests of a system file's load that have succeeded.
@@ -232,6 +234,7 @@ impl ProgramIncidents {
             hang,
             identities,
             has_client_programs: _,
+            has_children: _,
             passed_checks: _,
             served_types: _,
             excused_exits: _,

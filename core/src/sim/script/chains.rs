@@ -21,23 +21,21 @@ const MAX_ROUNDS: u64 = 500;
 
 /// What the chains of a run may do.
 #[derive(Clone, Debug)]
-pub struct Chains {
+pub(crate) struct Chains {
     /// The ways to take a node away. It must not be empty.
-    pub absences: Vec<Absence>,
+    pub(crate) absences: Vec<Absence>,
     /// A time that outlasts a failover.
-    pub unit: Span,
+    pub(crate) unit: Span,
     /// The time in which all faults begin and end.
-    pub period: Range<Time>,
+    pub(crate) period: Range<Time>,
     /// The nodes among which there may be a leader.
-    pub replicas: Vec<NodeId>,
-    /// Maximum number of outages.
-    pub max_outages: u32,
+    pub(crate) replicas: Vec<NodeId>,
 }
 
 impl Chains {
     /// Returns the scripts of a seed.
     /// If there are two, the faults of one meet those of the other, as when nodes restart during a partition.
-    pub fn draw(self, seed: u64) -> Vec<Script> {
+    pub(crate) fn draw(self, seed: u64) -> Vec<Script> {
         let stream = &mut Key::new(seed, "chain").stream();
         let (outages, others): (Vec<Absence>, Vec<Absence>) =
             self.absences.iter().partition(|absence| absence.is_outage());
@@ -65,13 +63,13 @@ impl Chains {
         Script { rounds, period: self.period, patience: scale(self.unit, 0.5), replicas: self.replicas }
     }
 
-    fn draw_lines(&mut self, stream: &mut Stream) -> Vec<Line> {
+    fn draw_lines(&self, stream: &mut Stream) -> Vec<Line> {
         // A node that has been hit is the likeliest to be in a state that nobody has thought of.
         let has_one_target = stream.below(3) == 0;
         let mut lines = Vec::new();
         for index in 0..stream.pick_one(&[2, 2, 3, 3, 4]) {
             let cue = draw_cue(index, stream);
-            let Some(mut line) = self.draw_line(cue, stream) else { break };
+            let mut line = self.draw_line(cue, stream);
             if has_one_target && index > 0 {
                 line.target = Target::Same;
             }
@@ -80,16 +78,8 @@ impl Chains {
         lines
     }
 
-    fn draw_line(&mut self, cue: Cue, stream: &mut Stream) -> Option<Line> {
-        if self.max_outages == 0 {
-            self.absences.retain(|absence| !absence.is_outage());
-        }
-        if self.absences.is_empty() {
-            return None;
-        }
+    fn draw_line(&self, cue: Cue, stream: &mut Stream) -> Line {
         let absence = stream.pick_one(&self.absences);
-        self.max_outages -= u32::from(absence.is_outage());
-
         let target = match cue {
             Cue::Now | Cue::End => stream.pick_one(&[Target::Leader, Target::Leader, Target::Follower]),
             _ => stream.pick_one(&[
@@ -107,7 +97,7 @@ impl Chains {
             true => draw_share(self.unit, 5, 11, stream),
             false => draw_share(scale(self.unit, 1.5), 0, 3, stream),
         };
-        Some(Line::new(cue, Effect::Absence(absence), target, lasts))
+        Line::new(cue, Effect::Absence(absence), target, lasts)
     }
 }
 

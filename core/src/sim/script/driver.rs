@@ -2,7 +2,9 @@
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use super::aftermath::{Interruptions, ObservedPair};
 use super::effect::{Effect, Target};
+use super::look::{ListedLoad, MovedRequest};
 use super::player::Player;
 use super::{Line, Script, TICK, scale};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -36,6 +38,7 @@ pub struct Driver {
     players: Vec<Player>,
     /// `None` unless the steps are kept.
     steps: Option<Vec<Step>>,
+    keeps_clock_reads: bool,
 }
 
 /// A fault that a script has fired.
@@ -47,6 +50,17 @@ pub struct FiredFault {
     pub label: Option<usize>,
     /// The step after which it has begun, if its line waited for one.
     pub step: Option<Step>,
+    /// The pair that it tries, if its line waited for an observed step.
+    pub pair: Option<ObservedPair>,
+    /// When the look after it has ended, if one has.
+    pub seen_at: Option<Time>,
+}
+
+/// What a script does to its run.
+#[derive(Clone, Debug)]
+pub(in crate::sim) enum Reaction {
+    Fault(Fault),
+    Request(MovedRequest),
 }
 
 /// What all scripts of a run know about it.
@@ -54,17 +68,19 @@ pub struct FiredFault {
 pub(super) struct Stage {
     pub(super) finder: StepFinder,
     members: Members,
-    scope: FaultScope,
+    pub(super) scope: FaultScope,
     stream: Stream,
     busiest: BusiestFinder,
     syncs: SyncWatch,
     /// The nodes that have got requests, and whether a write has succeeded.
     pub(super) asked: IndexSet<NodeId>,
     pub(super) has_written: bool,
-    /// For each restart and action, the most steps that it has had on its own node.
-    pub(super) lengths: IndexMap<usize, u64>,
-    /// The latest of those steps, and its index in its repetition.
-    pub(super) latest_own: IndexMap<NodeId, (Step, u64)>,
+    pub(super) load: Option<ListedLoad>,
+    pub(super) interruptions: Interruptions,
+    /// The pairs of each restart and action that has been watched.
+    pub(super) observed: IndexMap<String, Vec<ObservedPair>>,
+    /// The nodes on which the action of a script is running.
+    pub(super) acting: IndexSet<NodeId>,
     pub(super) fired: Vec<FiredFault>,
 }
 
@@ -87,11 +103,35 @@ impl Driver {
             syncs: SyncWatch::default(),
             asked: IndexSet::default(),
             has_written: false,
-            lengths: IndexMap::default(),
-            latest_own: IndexMap::default(),
+            load: None,
+            interruptions: Interruptions::default(),
+            observed: IndexMap::default(),
+            acting: IndexSet::default(),
             fired: Vec::new(),
         };
-        Driver { stage, players: scripts.into_iter().map(Player::new).collect(), steps: None }
+        let players = scripts.into_iter().map(|script| Player::new(script, &stage)).collect();
+        Driver { stage, players, steps: None, keeps_clock_reads: false }
+    }
+
+    /// Lets looks send the requests of this load, which the run must send in a closed loop.
+    #[must_use]
+    pub fn with_load(mut self, load: Option<ListedLoad>) -> Driver {
+        self.stage.load = load;
+        self
+    }
+
+    /// Lets lines that wait for observed steps have these effects.
+    #[must_use]
+    pub fn with_interruptions(mut self, interruptions: Interruptions) -> Driver {
+        self.stage.interruptions = interruptions;
+        self
+    }
+
+    /// Makes reads of the wall clock steps, too. They are counted only while a fault waits for them, so
+    /// other runs could not find them again.
+    #[must_use]
+    pub fn with_clock_reads(self) -> Driver {
+        Driver { keeps_clock_reads: true, ..self }
     }
 
     /// Lets the driver keep the steps of its run.
@@ -120,6 +160,29 @@ impl Driver {
         &self.stage.fired
     }
 
+    /// Returns the pairs of all restarts and actions that were watched.
+    pub fn list_observed_pairs(&self) -> impl Iterator<Item = &ObservedPair> {
+        self.stage.observed.values().flatten()
+    }
+
+    /// Returns the requests that looks have sent early.
+    pub fn moved_requests(&self) -> &[MovedRequest] {
+        self.stage.load.as_ref().map_or(&[], |load| &load.moved)
+    }
+
+    /// Notes that the programs of a node have just read the wall clock so many times.
+    pub fn see_clock_reads(&mut self, now: Time, node: NodeId, count: u32) {
+        let Some(steps) = &mut self.steps else { return };
+        if self.keeps_clock_reads && steps.len() < MAX_KEPT_STEPS {
+            steps.extend(self.stage.finder.see_clock_reads(now, node, count));
+        }
+    }
+
+    /// Notes that the command of an action has ended on a node.
+    pub fn see_end_of_action(&mut self, node: NodeId) {
+        self.stage.acting.swap_remove(&node);
+    }
+
     pub(in crate::sim) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         // Most runs have only their checks left by then.
         let log = self.steps.as_mut().filter(|steps| steps.len() < MAX_KEPT_STEPS);
@@ -140,8 +203,8 @@ impl Driver {
         self.players.iter().map(Player::due).min().unwrap_or(Time::MAX)
     }
 
-    /// Does one thing that is due, and returns the fault that begins now, if any.
-    pub(in crate::sim) fn act(&mut self, now: Time) -> Option<Fault> {
+    /// Does one thing that is due, and returns the fault or the request that begins now, if any.
+    pub(in crate::sim) fn act(&mut self, now: Time) -> Option<Reaction> {
         self.players.iter_mut().find(|player| player.due() == now)?.act(now, &mut self.stage)
     }
 }
@@ -150,29 +213,20 @@ impl Stage {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) -> Option<Step> {
         self.busiest.see(event);
         self.syncs.see(now, event);
+        if let Some(load) = &mut self.load {
+            load.see(event);
+        }
+        if let TraceEvent::Start(node, _) = event {
+            self.acting.swap_remove(node);
+        }
         let step = self.finder.see(now, event)?;
 
         match (step.class, step.event) {
             (_, StepEvent::Invocation) => _ = self.asked.insert(step.node),
             (TaskClass::Request(ReadOrWrite::Changes), StepEvent::Response(_)) => self.has_written = true,
-            (TaskClass::Maintenance(node), _) if node == step.node && step.is_of_node() => {
-                self.count_own(step)
-            }
             _ => {}
         }
         Some(step)
-    }
-
-    fn count_own(&mut self, step: Step) {
-        let index = match self.latest_own.get(&step.node) {
-            Some((latest, _)) if (latest.task, latest.repetition) != (step.task, step.repetition) => 0,
-            Some((latest, _)) if latest.at == step.at => return,
-            Some((_, index)) => index + 1,
-            None => 0,
-        };
-        self.latest_own.insert(step.node, (step, index));
-        let length = self.lengths.entry(step.task).or_default();
-        *length = (index + 1).max(*length);
     }
 
     /// Returns the users of disks if this step acknowledges a write that is at risk.
@@ -237,6 +291,7 @@ impl Stage {
                 let nodes = NodeSet::from_nodes(self.scope.served.iter().copied());
                 Some(to_fault(FaultKind::OneClient(OneClient::pause(nodes, number))))
             }
+            Effect::Reset => self.scope.connections_of(node).map(FaultKind::Reset).map(to_fault),
             Effect::PowerLoss => {
                 let users = step.and_then(|step| self.find_risk(step)).unwrap_or_default();
                 return to_power_losses(users, at, line.lasts.unwrap_or(TICK));

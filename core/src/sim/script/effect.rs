@@ -24,6 +24,8 @@ pub enum Effect {
         /// The number of client programs. With `None`, the pause hits the next busy one.
         client_count: Option<u32>,
     },
+    /// Resets the connections of the target.
+    Reset,
     /// Cuts the power of the nodes that have not synced the write of the step, for a hundredth of the line's
     /// time. Those that have synced it stay down for the whole time, because they would bring it back.
     PowerLoss,

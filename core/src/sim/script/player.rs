@@ -2,23 +2,26 @@
 
 use std::collections::VecDeque;
 
-use super::driver::{FiredFault, Stage};
-use super::{Anchor, Cue, Line, Mark, Rest, Round, Script, TICK};
-use crate::base::hash::{IndexMap, IndexSet};
+use super::aftermath::{ObservedPair, Watch};
+use super::driver::{FiredFault, Reaction, Stage};
+use super::look::{Look, Progress};
+use super::{Anchor, Cue, Line, Mark, Rest, Round, Script, TICK, scale};
+use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::sim::TraceEvent;
-use crate::sim::fault::Fault;
-use crate::sim::outcomes::describes_state;
+use crate::sim::fault::FaultKind;
 use crate::sim::step::{Step, StepEvent, TaskClass};
-use crate::workload::ReadOrWrite;
 
 /// Number of rounds that wait for their anchors side by side. With one, most requests would pass unused.
 /// With all, the steps of a heartbeat would keep the others waiting.
 const OPEN_ROUNDS: usize = 6;
 
-/// The number of steps that a restart or an action is assumed to have until one has run without a fault.
-const ASSUMED_LENGTH: u64 = 8;
+/// How often a player asks whether its action has ended.
+const ACTION_POLL: Span = Span::from_millis(20);
+
+/// The share of its period after which a script no longer waits for an action.
+const ACTION_SHARE: f64 = 0.4;
 
 #[derive(Debug)]
 pub(super) struct Player {
@@ -34,6 +37,18 @@ pub(super) struct Player {
     latest_begin: Time,
     end: Time,
     absent: Option<NodeId>,
+    /// The rest of the latest round, and the indices of its fired faults until a look has followed them.
+    rest: Rest,
+    unseen: Vec<usize>,
+    /// The look that is under way, and when it sends its next request.
+    look: Option<(Look, Time)>,
+    /// How many times in a row the open rounds have waited in vain.
+    miss_count: u32,
+    /// The node on which the latest round has begun an action.
+    acting: Option<NodeId>,
+    /// The steps of the latest round if it only watches, and otherwise the pair that its line waits for.
+    watch: Option<Watch>,
+    pair: Option<ObservedPair>,
 }
 
 #[derive(Debug)]
@@ -42,50 +57,18 @@ enum State {
     Ending,
     /// That rest ends at the deadline.
     Resting,
-    Recovering(Recovery),
+    /// The rest lasts until the look has ended.
+    Looking,
     /// The next rounds wait for their anchors.
     Choosing,
     /// The first of these lines waits for its cue. It has let pass steps of these kinds on these nodes.
     Playing(VecDeque<Line>, IndexSet<(usize, NodeId)>),
 }
 
-/// The requests since the faults have ended.
-#[derive(Debug, Default)]
-struct Recovery {
-    open: IndexMap<usize, ReadOrWrite>,
-    serving: IndexSet<NodeId>,
-    served_count: usize,
-    has_written: bool,
-}
-
-impl Recovery {
-    /// Returns whether the system has recovered with this event. One success at one node would prove little.
-    fn see(&mut self, event: &TraceEvent<'_>, stage: &Stage) -> bool {
-        match *event {
-            TraceEvent::Invoke(index, .., effect) => _ = self.open.insert(index, effect),
-            TraceEvent::Response(index, _, node, response) => {
-                let is_served = response.err().is_none_or(|error| describes_state(error.code));
-                if let Some(effect) = self.open.swap_remove(&index)
-                    && is_served
-                {
-                    self.serving.insert(node);
-                    self.served_count += 1;
-                    self.has_written |= effect == ReadOrWrite::Changes;
-                }
-            }
-            _ => {}
-        }
-        // Perhaps only a leader serves.
-        let needed_count = if self.serving.len() < stage.asked.len().min(2) { 3 } else { 2 };
-        self.served_count >= needed_count && (self.has_written || !stage.has_written)
-    }
-}
-
 impl Player {
-    pub(super) fn new(mut script: Script) -> Player {
+    pub(super) fn new(mut script: Script, stage: &Stage) -> Player {
         let start = script.period.start + TICK;
-        let mut rounds = VecDeque::from(std::mem::take(&mut script.rounds));
-        rounds.retain(|round| !round.lines.is_empty());
+        let rounds = VecDeque::from(std::mem::take(&mut script.rounds));
         let mut player = Player {
             script,
             rounds,
@@ -95,11 +78,18 @@ impl Player {
             latest_begin: Time::ZERO,
             end: Time::ZERO,
             absent: None,
+            rest: Rest::For(Span::ZERO),
+            unseen: Vec::new(),
+            look: None,
+            miss_count: 0,
+            acting: None,
+            watch: None,
+            pair: None,
         };
         // The first request of a run may be sent at time 0, before anything can be due.
         let has_no_rest = |round: &Round| matches!(round.rest, Rest::For(span) if span.is_zero());
         if player.script.period.start == Time::ZERO && player.rounds.front().is_some_and(has_no_rest) {
-            player.begin_round(start);
+            player.begin_round(start, stage);
         }
         player
     }
@@ -109,7 +99,8 @@ impl Player {
     }
 
     pub(super) fn due(&self) -> Time {
-        let deadline = if self.has_ended(self.deadline) { Time::MAX } else { self.deadline };
+        let next = self.look.as_ref().map_or(self.deadline, |(_, at)| self.deadline.min(*at));
+        let deadline = if self.has_ended(next) { Time::MAX } else { next };
         self.pending.front().map_or(deadline, |fired| fired.fault.at.min(deadline))
     }
 
@@ -117,21 +108,31 @@ impl Player {
         if self.has_ended(now) {
             return;
         }
-        match (&mut self.state, step) {
-            (State::Recovering(recovery), _) => {
-                let has_recovered = recovery.see(event, stage);
-                if has_recovered {
-                    self.enter(State::Resting, now + TICK);
-                }
+        if let Some((watch, step)) = self.watch.as_mut().zip(step) {
+            watch.see(step, &stage.finder);
+        }
+        if let Some((look, at)) = &mut self.look {
+            match look.see(event, stage) {
+                Progress::Waits => {}
+                Progress::SendsAfter(pause) => *at = now + pause,
+                Progress::HasEnded => self.look = None,
             }
+        }
+
+        match (&mut self.state, step) {
+            (State::Looking, _) if self.look.is_none() => self.enter(State::Resting, now + TICK),
             (State::Choosing, Some(step)) => {
                 let mut open = self.rounds.iter().take(OPEN_ROUNDS).map_while(find_anchor);
                 if let Some(index) = open.position(|anchor| is_at(anchor, step, stage))
                     && let Some(round) = self.rounds.remove(index)
                 {
+                    self.rest = round.rest;
+                    self.miss_count = 0;
                     self.fire(round.lines.into(), Some(step), now, stage);
                 }
             }
+            // The steps of a reconnect have the same names as those of a request that the outage ends.
+            (State::Playing(..), _) if self.pair.is_some() && self.acting.is_none() && now < self.end => {}
             (State::Playing(lines, passed), Some(step)) if now >= self.latest_begin => {
                 let has_come = is_cue(&mut lines[0].cue, passed, step, stage);
                 if has_come {
@@ -143,20 +144,34 @@ impl Player {
         }
     }
 
-    pub(super) fn act(&mut self, now: Time, stage: &mut Stage) -> Option<Fault> {
+    pub(super) fn act(&mut self, now: Time, stage: &mut Stage) -> Option<Reaction> {
         if self.pending.front().is_some_and(|fired| fired.fault.at == now) {
             let fired = self.pending.pop_front()?;
+            if let FaultKind::Action(action) = &fired.fault.fault {
+                self.acting = action.nodes.iter().next();
+                stage.acting.extend(self.acting);
+            }
+            self.unseen.push(stage.fired.len());
             stage.fired.push(fired.clone());
-            return Some(fired.fault);
+            return Some(Reaction::Fault(fired.fault));
         }
+        if let Some((look, at)) = &mut self.look
+            && *at == now
+        {
+            *at = Time::MAX;
+            return look.send(stage.load.as_mut()?, now).map(Reaction::Request);
+        }
+
         match std::mem::replace(&mut self.state, State::Ending) {
+            State::Ending if self.awaits_action(now, stage) => self.enter(State::Ending, now + ACTION_POLL),
             State::Ending => self.begin_rest(now, stage),
-            State::Resting | State::Recovering(_) => self.begin_round(now),
+            State::Resting | State::Looking => {
+                self.end_rest(now, stage);
+                self.begin_round(now, stage);
+            }
             State::Choosing => {
-                // Their steps have not come, so the others go first.
-                let count = self.rounds.iter().take(OPEN_ROUNDS).map_while(find_anchor).count();
-                self.rounds.rotate_left(count);
-                self.begin_round(now);
+                self.defer_open_rounds();
+                self.begin_round(now, stage);
             }
             State::Playing(lines, _) if matches!(lines[0].cue, Cue::Now | Cue::End) => {
                 self.fire(lines, None, now, stage);
@@ -171,38 +186,102 @@ impl Player {
         self.deadline = deadline;
     }
 
+    fn awaits_action(&self, now: Time, stage: &Stage) -> bool {
+        let period = &self.script.period;
+        self.acting.is_some_and(|node| stage.acting.contains(&node))
+            && now < self.end + scale(period.end.since(period.start), ACTION_SHARE)
+    }
+
     fn begin_rest(&mut self, now: Time, stage: &Stage) {
-        match self.rounds.front().map(|round| round.rest) {
-            None => self.enter(State::Ending, Time::MAX),
-            Some(Rest::UntilRecovery(_)) if !stage.asked.is_empty() => {
-                self.enter(State::Recovering(Recovery::default()), Time::MAX);
+        self.acting = None;
+        let next = self.rounds.iter().find(|round| !round.lines.is_empty());
+        let rest = match (next, self.rest) {
+            (Some(round), _) => round.rest,
+            (None, Rest::UntilRecovery(_)) => self.rest,
+            (None, Rest::For(_)) => return self.enter(State::Ending, Time::MAX),
+        };
+
+        match rest {
+            Rest::UntilRecovery(_) if !stage.asked.is_empty() => {
+                let latest = self.unseen.last().map(|index| &stage.fired[*index]);
+                let request = latest.and_then(|fired| fired.step?.request);
+                self.look = Some((Look::new(stage.load.as_ref(), self.absent, request), now));
+                self.enter(State::Looking, Time::MAX);
             }
-            Some(Rest::For(span) | Rest::UntilRecovery(span)) => self.enter(State::Resting, now + span),
+            Rest::For(span) | Rest::UntilRecovery(span) => self.enter(State::Resting, now + span),
         }
     }
 
-    fn begin_round(&mut self, now: Time) {
-        self.absent = None;
-        if self.rounds.front().and_then(find_anchor).is_some() {
-            self.enter(State::Choosing, now + self.script.patience.max(TICK));
-        } else {
-            let lines = self.rounds.pop_front().map(|round| round.lines).unwrap_or_default();
-            self.await_cue(lines.into(), now);
+    /// Records what the rest has shown about the round before it.
+    fn end_rest(&mut self, now: Time, stage: &mut Stage) {
+        for index in self.unseen.drain(..) {
+            stage.fired[index].seen_at = matches!(self.rest, Rest::UntilRecovery(_)).then_some(now);
         }
+        if let Some(watch) = self.watch.take() {
+            let pairs = watch.list_pairs(&stage.interruptions, &stage.finder, &stage.scope);
+            if !pairs.is_empty() {
+                stage.observed.insert(watch.interruption.task, pairs);
+            }
+        }
+    }
+
+    /// Lets other rounds go first, because the steps of the open ones have not come.
+    /// The second time in a row, they are left out if they keep a barrier waiting.
+    fn defer_open_rounds(&mut self) {
+        let anchored_count = self.rounds.iter().map_while(find_anchor).count();
+        let open_count = anchored_count.min(OPEN_ROUNDS);
+        self.miss_count += 1;
+        if self.miss_count >= 2 && anchored_count < self.rounds.len() {
+            self.miss_count = 0;
+            self.rounds.drain(..open_count);
+        } else {
+            self.rounds.make_contiguous()[..anchored_count].rotate_left(open_count);
+        }
+    }
+
+    fn begin_round(&mut self, now: Time, stage: &Stage) {
+        self.absent = None;
+        while self.rounds.front().is_some_and(|round| round.lines.is_empty()) {
+            self.rounds.pop_front();
+        }
+        if self.rounds.front().and_then(find_anchor).is_some() {
+            return self.enter(State::Choosing, now + self.script.patience.max(TICK));
+        }
+        let Some(round) = self.rounds.pop_front() else { return self.enter(State::Ending, Time::MAX) };
+        self.rest = round.rest;
+        self.await_cue(round.lines.into(), now, stage);
     }
 
     fn end_round(&mut self, earliest: Time) {
+        self.look = None;
         self.enter(State::Ending, earliest.max(self.end + TICK));
     }
 
     /// Lets the first of these lines wait. Nothing can be due before `earliest`.
-    fn await_cue(&mut self, lines: VecDeque<Line>, earliest: Time) {
-        let deadline = match lines.front().map(|line| &line.cue) {
-            None => return self.end_round(earliest),
-            Some(Cue::Now) => self.latest_begin + TICK,
-            Some(Cue::End) => self.end,
-            Some(Cue::At(_) | Cue::Within { .. } | Cue::Marked { .. }) => {
-                self.end.max(earliest) + self.script.patience
+    fn await_cue(&mut self, mut lines: VecDeque<Line>, earliest: Time, stage: &Stage) {
+        self.pair = None;
+        let Some(line) = lines.front_mut() else { return self.end_round(earliest) };
+        let last_chance = self.end.max(earliest) + self.script.patience;
+        let deadline = match &line.cue {
+            Cue::Now => self.latest_begin + TICK,
+            Cue::End => self.end,
+            Cue::At(_) | Cue::Marked { .. } => last_chance,
+            Cue::Observed(interruption) => {
+                let Some(pairs) = stage.observed.get(&interruption.task) else {
+                    self.watch = Some(Watch::new(interruption.clone()));
+                    return self.end_round(earliest);
+                };
+                let pair =
+                    self.pair.insert(pairs[(interruption.index % pairs.len() as u64) as usize].clone());
+                line.cue = Cue::At(pair.anchor.clone());
+                line.effect = pair.effect.clone();
+                line.lasts = Some(pair.lasts);
+                // A look has brought that step about when the task was watched.
+                if pair.needs_requests {
+                    let look = Look::new(stage.load.as_ref(), self.absent, None);
+                    self.look = Some((look, earliest.max(self.end + TICK)));
+                }
+                last_chance + pair.delay
             }
         };
         self.enter(State::Playing(lines, IndexSet::default()), deadline.max(earliest));
@@ -224,14 +303,21 @@ impl Player {
                 self.absent = target;
             }
             self.latest_begin = fault.at;
-            self.pending.push_back(FiredFault { fault, label: line.label, step: step.copied() });
+            let pair = self.pair.clone();
+            self.pending.push_back(FiredFault {
+                fault,
+                label: line.label,
+                step: step.copied(),
+                pair,
+                seen_at: None,
+            });
         }
-        self.await_cue(lines, now + TICK);
+        self.await_cue(lines, now + TICK, stage);
     }
 }
 
 fn find_anchor(round: &Round) -> Option<&Anchor> {
-    if let Cue::At(anchor) = &round.lines[0].cue { Some(anchor) } else { None }
+    if let Cue::At(anchor) = &round.lines.first()?.cue { Some(anchor) } else { None }
 }
 
 fn is_at(anchor: &Anchor, step: &Step, stage: &Stage) -> bool {
@@ -247,22 +333,8 @@ fn is_at(anchor: &Anchor, step: &Step, stage: &Stage) -> bool {
 /// Returns whether a line has waited for this step. One that counts steps counts it.
 fn is_cue(cue: &mut Cue, passed: &mut IndexSet<(usize, NodeId)>, step: &Step, stage: &Stage) -> bool {
     match cue {
-        Cue::Now | Cue::End => false,
+        Cue::Now | Cue::End | Cue::Observed(_) => false,
         Cue::At(anchor) => is_at(anchor, step, stage),
-        Cue::Within { task, index } => {
-            let Some((latest, own_index)) = stage.latest_own.get(&step.node) else { return false };
-            if latest != step || stage.finder.task_of(step) != task {
-                return false;
-            }
-            if *own_index == 0 {
-                let is_of_task =
-                    |fired: &&FiredFault| fired.step.is_some_and(|other| other.task == step.task);
-                let has_run_whole =
-                    stage.fired.iter().filter(is_of_task).count() + 1 < step.repetition as usize;
-                *index %= stage.lengths[&step.task].max(if has_run_whole { 1 } else { ASSUMED_LENGTH });
-            }
-            own_index == index
-        }
         Cue::Marked { mark, number } => {
             if has_mark(*mark, step, stage) && passed.insert((step.kind, step.node)) {
                 *number = number.saturating_sub(1);

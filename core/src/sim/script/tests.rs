@@ -1,6 +1,7 @@
 //! The driver, with made-up events in place of a simulator.
 
-use super::driver::Driver;
+use super::aftermath::Interruptions;
+use super::driver::{Driver, Reaction};
 use super::effect::Absence;
 use super::*;
 use crate::base::id::{Members, NodeSet};
@@ -35,12 +36,17 @@ fn list_load(count: usize) -> Vec<(Time, TraceEvent<'static>)> {
 /// Drives scripts as the simulator does, and returns the millisecond and the nodes of each fault.
 fn play(scripts: Vec<Script>, events: &[(Time, TraceEvent<'_>)]) -> Vec<(u64, String)> {
     let members = Members::all(3);
-    let mut driver = Driver::new(scripts, new_finder(), members.clone(), FaultScope::all(&members), 0);
+    let mut driver =
+        Driver::new(scripts, new_finder(), members.clone(), FaultScope::all(&members), 0).with_interruptions(
+            Interruptions { effects: vec![(Effect::Absence(Absence::Kill), LENGTH)], usual_tasks: None },
+        );
     let mut faults = Vec::new();
     let mut act_until = |driver: &mut Driver, latest: Time, next: Time| {
         while driver.due() <= next {
             assert!(driver.due() > latest, "nothing is due before the latest event");
-            faults.extend(driver.act(driver.due()));
+            if let Some(Reaction::Fault(fault)) = driver.act(driver.due()) {
+                faults.push(fault);
+            }
         }
     };
     let mut latest = Time::ZERO;
@@ -102,18 +108,32 @@ fn the_next_leader_goes_when_the_last_one_returns() {
 }
 
 #[test]
-fn a_restart_is_interrupted_at_the_step_with_an_index() {
-    let events = [
-        (at(31), TraceEvent::Start(DB, 1)),
-        (at(35), TraceEvent::Sync { node: DB, blocks: true }),
-        (at(37), TraceEvent::Synced { node: DB, blocks: true }),
-    ];
-    let within = Cue::Within { task: "restart of db".to_owned(), index: 9 };
-    let script = to_script(
-        Rest::For(Span::ZERO),
-        vec![vec![kill(Cue::Now, Target::Node(DB)), kill(within, Target::Actor)]],
-    );
-    assert_eq!(play(vec![script], &events), faults([(0, "n0"), (35, "n0")]));
+fn a_restart_is_watched_whole_and_then_interrupted_at_each_step_that_it_had() {
+    let mut events = Vec::new();
+    for millis in [0, 200] {
+        events.push((at(millis + 131), TraceEvent::Start(DB, 1)));
+        events.push((at(millis + 135), TraceEvent::Sync { node: DB, blocks: true }));
+        events.push((at(millis + 137), TraceEvent::Synced { node: DB, blocks: true }));
+    }
+    let mut interrupted_at = Vec::new();
+    for index in 0..3 {
+        let observed = Cue::Observed(Interruption { task: "restart of db".to_owned(), index, order: 0 });
+        let round = vec![kill(Cue::Now, Target::Node(DB)), kill(observed, Target::Actor)];
+        let fired = play(vec![to_script(Rest::For(Span::from_millis(100)), vec![round; 2])], &events);
+        assert_eq!(fired[..2], faults([(100, "n0"), (230, "n0")]));
+        interrupted_at.push(fired[2].0);
+    }
+    interrupted_at.sort_unstable();
+    assert_eq!(interrupted_at, [331, 335, 337]);
+}
+
+#[test]
+fn no_round_plays_before_those_in_front_of_a_barrier_have_played_or_waited_in_vain() {
+    let [late, never, early] =
+        [("app receives from db", 2), ("db receives from app", 9), ("app receives from client", 1)]
+            .map(|(kind, number)| vec![kill(at_step(kind, number), Target::Actor)]);
+    let script = to_script(Rest::For(Span::ZERO), vec![late, never, Vec::new(), early]);
+    assert_eq!(play(vec![script], &list_load(8)), faults([(106, "n1"), (701, "n1")]));
 }
 
 #[test]

@@ -2,19 +2,17 @@
 //! This module lists those that the hunt's kinds and scope allow, and turns each into a line of a script.
 //!
 //! A fault of a node begins right after its step.
-//! A fault of a message, of a write or of a clock must begin before the step, so an earlier one triggers it.
+//! A fault of a message or of a write must begin before the step, so an earlier one triggers it.
 
 use rumormill_core::internal::script::{
-    Absence, Arrival, Cue, Effect, Line, Roles, Step, StepEvent, TICK, Target, Transport, UsualTask, scale,
+    Absence, Arrival, Cue, Effect, Line, Step, StepEvent, TICK, Target, Transport, UsualTask, scale,
 };
-use rumormill_core::internal::{
-    ClientCut, ClockStep, Direction, FaultScope, FullDisk, ResetMoment, roles_of,
-};
+use rumormill_core::internal::{ClientCut, Direction, FaultScope, FullDisk, ResetMoment, roles_of};
 
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
-use crate::base::time::{Offset, Span};
+use crate::base::time::Span;
 use crate::campaign::plan::planner::Planner;
 use crate::results::step_coverage::StepFault;
 use crate::scenario::Scenario;
@@ -32,9 +30,6 @@ const QUICK_UNITS: f64 = 0.02;
 /// The time for which a fault that waits for its step goes on after the step is due, in units.
 /// It allows for a reconnect.
 const SLACK_UNITS: f64 = 0.02;
-
-/// The steps of a clock, in seconds.
-const CLOCK_STEPS: [i64; 4] = [-3_600, -2, 2, 3_600];
 
 /// One fault at one step.
 #[derive(Clone, Copy, Debug)]
@@ -99,18 +94,13 @@ impl Rules<'_> {
 
         let applies = match fault {
             // Only an outage has another effect between two calls on files than after them.
-            StepFault::Pause | StepFault::Cut | StepFault::Stop | StepFault::ClockStep
-                if step.uses_disk() =>
-            {
-                false
-            }
+            StepFault::Pause | StepFault::Cut | StepFault::Stop if step.uses_disk() => false,
             StepFault::Pause => may(Absence::Pause) || may(Absence::Suspension),
             StepFault::Cut => may(Absence::Isolation) && self.replicas.contains(&step.node),
             StepFault::Stop => may(Absence::Stop) && self.has_server(step.node),
             StepFault::Kill => may(Absence::Kill),
             StepFault::Crash => may(Absence::Crash),
             StepFault::ClientPause => step.client().is_some() && has(NemesisKind::OneClient),
-            StepFault::ClockStep if is_in_scope && has(NemesisKind::ClockStep) => return previous,
             StepFault::FullDisk if is_in_scope && has(NemesisKind::FullDisk) => {
                 let needs_space = matches!(step.event, StepEvent::Change(FileCall::Write | FileCall::Extend));
                 return if needs_space { previous } else { None };
@@ -182,6 +172,11 @@ impl Pair {
         [tasks[self.task].name.clone(), format!("{kind} #{}", step.number)]
     }
 
+    /// Returns the node of its step in the run without faults.
+    pub(super) fn to_node(self, tasks: &[UsualTask]) -> NodeId {
+        tasks[self.task].steps[self.step].0.node
+    }
+
     /// Returns about the mean length of its fault.
     pub(super) fn estimate_length(self, unit: Span, timeout: Span) -> Span {
         let lengths = list_lengths(self.fault, unit, timeout);
@@ -219,6 +214,8 @@ pub(super) struct Aim<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) scope: FaultScope,
     pub(super) absences: &'a [Absence],
+    /// The actions of the hunt, each with its nodes.
+    pub(super) actions: Vec<(String, Vec<NodeId>)>,
     pub(super) unit: Span,
 }
 
@@ -227,8 +224,7 @@ impl Aim<'_> {
     pub(super) fn to_line(&self, pair: Pair, task: &UsualTask, stream: &mut Stream) -> Option<Line> {
         let (step, _) = task.steps[pair.step];
         let (trigger, _) = task.steps[pair.trigger];
-        let roles = roles_of(self.scenario);
-        let role = self.list_role(&roles, step.node);
+        let role = self.list_role(step.node);
         let mut lasts = stream.pick_one(&list_lengths(pair.fault, self.unit, self.scenario.timeout));
         if pair.fault.is_outage() && lasts <= scale(self.unit, QUICK_UNITS) {
             lasts = stream.span(TICK, lasts);
@@ -237,7 +233,7 @@ impl Aim<'_> {
         let is_next = pair.fault.hits_message() && pair.trigger == pair.step;
         lasts = lasts + if is_next { task.period } else { step.at.since(trigger.at) };
 
-        let stand_in = self.list_role(&roles, trigger.node).iter().next()?;
+        let stand_in = self.list_role(trigger.node).iter().next()?;
         let given = |fault| Effect::Given { fault, stand_in };
         let effect = match pair.fault {
             StepFault::Pause if self.absences.contains(&Absence::Pause) => Effect::Absence(Absence::Pause),
@@ -251,28 +247,19 @@ impl Aim<'_> {
             StepFault::Crash => Effect::Absence(Absence::Crash),
             StepFault::ClientPause => to_client_pause(self.scenario),
             StepFault::FullDisk => given(FaultKind::FullDisk(FullDisk::without_appends(role))),
-            StepFault::ClockStep => {
-                let by = Offset::from_nanos(stream.pick_one(&CLOCK_STEPS) * 1_000_000_000);
-                given(FaultKind::ClockStep(ClockStep::between_reads(role, by, 1 + stream.below(4) as u32)))
-            }
+            StepFault::ClockStep => return None,
             StepFault::Reset | StepFault::Delay | StepFault::Duplicate => {
-                given(self.to_message_fault(pair.fault, step, trigger.node, &roles)?)
+                given(self.to_message_fault(pair.fault, step, trigger.node)?)
             }
         };
         Some(Line::new(Cue::At(task.to_anchor(pair.trigger)), effect, Target::Actor, lasts))
     }
 
     /// Returns the fault of a step's message. The first node of its role stands for the node of the trigger.
-    fn to_message_fault(
-        &self,
-        fault: StepFault,
-        step: Step,
-        trigger: NodeId,
-        roles: &Roles,
-    ) -> Option<FaultKind> {
+    fn to_message_fault(&self, fault: StepFault, step: Step, trigger: NodeId) -> Option<FaultKind> {
         let StepEvent::Arrival(Arrival { src, dst, .. }) = step.event else { return None };
         let to_role =
-            |host| if let PacketHost::Node(node) = host { Some(self.list_role(roles, node)) } else { None };
+            |host| if let PacketHost::Node(node) = host { Some(self.list_role(node)) } else { None };
         let senders = to_role(src);
         let receivers = to_role(dst);
         // If another node triggers the fault, any node of the role may be the one that deals with the client.
@@ -312,7 +299,7 @@ impl Aim<'_> {
     }
 
     /// Returns the members of this run that have the role of a node.
-    fn list_role(&self, roles: &Roles, node: NodeId) -> NodeSet {
-        NodeSet::from_nodes(roles.list_alike(node, &self.scenario.members()))
+    pub(super) fn list_role(&self, node: NodeId) -> NodeSet {
+        NodeSet::from_nodes(roles_of(self.scenario).list_alike(node, &self.scenario.members()))
     }
 }

@@ -139,6 +139,7 @@ impl Machines for LockstepMachines {
         if let Some(lockstep) = self.processes.swap_remove(&node)
             && !std::thread::panicking()
             && !has_cancelled()
+            && !crate::cancellation::is_past_deadline()
         {
             self.pool.release(lockstep);
         }

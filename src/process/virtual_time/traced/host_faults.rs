@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use rumormill_core::internal::{ChildKill, ClockStep, FaultTiming, Hosts, ProgramFault};
 use rumormill_linux::{
-    ConnectionEffect, ConnectionFault, Disks, LookupFault, PendingStep, SpaceFault, Subnet,
+    ConnectionEffect, ConnectionFault, Disks, LookupFault, PendingStep, Relative, SpaceFault, Subnet,
 };
 
 use super::TracedProcess;
@@ -73,6 +73,17 @@ fn is_of_tracer(fault: &FaultKind) -> bool {
 fn keeps_input_waiting(fault: &FaultKind) -> bool {
     use FaultKind::{Hold, OneClient, Pause, PauseClients, Suspend};
     matches!(fault, Pause(_) | Suspend(_) | Hold { .. } | PauseClients(_) | OneClient(_))
+}
+
+impl FirstProcess {
+    /// Returns the descendants of a node's program or server.
+    pub(super) fn list_children(self, process: &TracedProcess) -> Vec<Relative> {
+        let mut children = process.tracer.list_relatives();
+        if self == FirstProcess::Shell {
+            children.retain(|child| child.is_of_first_child && child.has_own_parent);
+        }
+        children
+    }
 }
 
 impl Host {
@@ -222,12 +233,13 @@ impl HostFaults {
     }
 
     /// Records which faults have hit since [`begin_step`](HostFaults::begin_step).
-    pub(crate) fn end_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) {
+    /// Returns the number of reads of the wall clock that a waiting step of the clock has counted.
+    pub(crate) fn end_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) -> u32 {
         if self.excuses.is_starting(host.id) && !process.tracer.listeners().is_empty() {
             self.excuses.note_listening(host.id, now);
         }
         if self.periods.is_empty() {
-            return;
+            return 0;
         }
 
         for id in process.tracer.take_socket_hits() {
@@ -242,11 +254,13 @@ impl HostFaults {
         if let Some(id) = self.disks.as_ref().and_then(|disks| disks.take_space_hit(host.id)) {
             self.excuse_exit(id, host.id, ExitCause::FullDisk);
         }
-        if let Some(id) = self.pending_step.take() {
-            let reads_left = process.tracer.replace_pending_step(None).map_or(0, |step| step.reads_left);
-            self.periods[id].reads_left.insert(host.id, reads_left);
-            self.periods[id].has_hit |= reads_left == 0;
-        }
+        let Some(id) = self.pending_step.take() else { return 0 };
+        let period = &mut self.periods[id];
+        let reads_before = period.find_step(host).map_or(0, |step| step.reads_left);
+        let reads_left = process.tracer.replace_pending_step(None).map_or(0, |step| step.reads_left);
+        period.reads_left.insert(host.id, reads_left);
+        period.has_hit |= reads_left == 0;
+        reads_before - reads_left
     }
 
     /// Returns the part that a host has in a fault, if that is one of connections.
@@ -290,11 +304,8 @@ impl HostFaults {
                 continue;
             }
 
-            let mut children = process.tracer.list_relatives();
+            let mut children = first.list_children(process);
             children.retain(|child| name.as_ref().is_none_or(|name| child.has_name(name)));
-            if first == FirstProcess::Shell {
-                children.retain(|child| child.is_of_first_child && child.has_own_parent);
-            }
             self.key_at(node, now).stream().shuffle(&mut children);
             if let Some(child) = children.pop() {
                 process.tracer.kill_relative(&child);

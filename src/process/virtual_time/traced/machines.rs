@@ -5,7 +5,7 @@ use std::io;
 use std::sync::atomic::Ordering;
 
 use rumormill_core::internal::{
-    DiskModel, Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningKind, add_warnings,
+    DiskModel, Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningKind, add_warnings, lock_driver,
     report_file_operation, report_stall,
 };
 use rumormill_linux::{
@@ -38,6 +38,7 @@ pub(crate) struct TracedMachines {
     pub(crate) pool: &'static TracedPool,
     seed: u64,
     start_date: Date,
+    first_process: FirstProcess,
     pub(crate) processes: IndexMap<NodeId, TracedProcess>,
     /// The sockets of the nodes whose process has been killed or has exited.
     orphans: IndexMap<NodeId, OrphanedSockets>,
@@ -108,6 +109,7 @@ impl TracedMachines {
             processes: IndexMap::default(),
             orphans: IndexMap::default(),
             stalls: (0..setup.members.id_count()).map(new_stalls).collect(),
+            first_process: run.system.deployment().map_or(FirstProcess::Program, |_| FirstProcess::Shell),
             separates_changes: choices.is_some_and(|choices| choices.separate_changes),
             faults: HostFaults::new(setup, disks.clone()),
             killed_children: Vec::new(),
@@ -144,13 +146,17 @@ impl TracedMachines {
         let host = Host::of_node(me);
         let mut clocks = run.read_clocks(me, now);
         if run.boot_time.is_some() {
-            let first = run.system.deployment().map_or(FirstProcess::Program, |_| FirstProcess::Shell);
-            self.killed_children = self.faults.kill_children(traced, first, me, now);
+            self.killed_children = self.faults.kill_children(traced, self.first_process, me, now);
             self.faults.begin_step(traced, host, now);
             clocks = self.faults.apply_steps(host, now, clocks);
         }
         let mut result = traced.step(clocks, input);
-        self.faults.end_step(traced, host, now);
+        let read_count = self.faults.end_step(traced, host, now);
+        if read_count > 0
+            && let Some(driver) = &run.driver
+        {
+            lock_driver(driver).see_clock_reads(now, me, read_count);
+        }
         traced.report_splits(None, &run.secrets, ctx);
         if let Some(inspection) = run.inspection.as_mut().filter(|inspection| inspection.is_running_on(me))
             && let Ok(output) = &mut result
@@ -362,6 +368,9 @@ impl Machines for TracedMachines {
         warnings: &mut Warnings,
         incidents: &mut ProgramIncidents,
     ) {
+        let first = self.first_process;
+        incidents.has_children =
+            self.processes.values().any(|process| !first.list_children(process).is_empty());
         std::mem::take(&mut self.child_exits).explain(summary, warnings, incidents);
     }
 

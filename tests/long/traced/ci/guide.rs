@@ -37,9 +37,9 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
         "tests/test_cluster.py",
         listing("python").replace(r#""regress","#, r#""regress", "--neighbours=1","#),
     );
-    let workflow = listing("yaml").replace("--seed random --for 5m", "--seeds 0..20");
+    let workflow = listing("yaml");
     let steps = workflow.lines().filter_map(|line| line.trim().strip_prefix("- run: rumormill "));
-    let [regress, search] = steps.collect::<Vec<_>>()[..] else { panic!("{workflow}") };
+    let [regress, search, _nightly] = steps.collect::<Vec<_>>()[..] else { panic!("{workflow}") };
     let regress = format!("rumormill {regress} --neighbours 1");
     let search = format!("rumormill {search} --nemesis crash --budget 10runs --jobs 1");
     let codes = || [shell(&workspace, &regress).code, shell(&workspace, "pytest -q").code];
@@ -53,7 +53,7 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
 
     workspace.write("server.py", server);
     assert_eq!(codes(), [0, 0]);
-    assert_eq!(shell(&workspace, &search.replace("0..20", "0..1")).code, 0);
+    assert_eq!(shell(&workspace, &search.replace("0..10", "0..1")).code, 0);
 
     // The failure of a built-in protocol is not fixed by a program.
     run(&workspace, "shrink lossy-without-repair --out tests/failures/gossip.json");

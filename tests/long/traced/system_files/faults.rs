@@ -115,7 +115,7 @@ fn clocks_step_only_on_request_and_a_pass_says_so() {
     );
     let hunt = |seed| format!("hunt --seed {seed} --budget 0s");
     let with_option = |seed| run(&workspace, &format!("{} --nemesis all", hunt(seed)));
-    let (seed, output) = find_seed(expect!["23"], &["FAIL", "clock steps"], with_option);
+    let (seed, output) = find_seed(expect!["1"], &["FAIL", "clock steps"], with_option);
     assert_says(&output, 1, &[]);
     let with_key = system(&format!("{role}[faults]\nkinds = ['all']")).unwrap();
     assert_says(&run(&with_key, &hunt(seed)), 1, &["clock steps"]);

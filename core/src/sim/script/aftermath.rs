@@ -1,0 +1,197 @@
+//! The steps that a restart or an action brings about: its own, and those of others, such as a reconnect.
+//!
+//! The run without faults cannot show them, and they depend on the data. So each run first watches a restart
+//! or an action whole, and then interrupts later ones at the steps that it has seen.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Anchor;
+use super::effect::Effect;
+use crate::base::rng::Key;
+use crate::base::time::{Span, Time};
+use crate::sim::fault::scope::FaultScope;
+use crate::sim::step::log::UsualTask;
+use crate::sim::step::{Arrival, Step, StepEvent, StepFinder, TaskClass, Transport};
+
+/// Maximum number of steps that are kept while one restart or action is watched.
+const MAX_WATCHED_STEPS: usize = 20_000;
+
+/// Which step of a restart or an action a line interrupts, and how.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Interruption {
+    /// The name of the restart or the action. The first line with it only watches.
+    pub task: String,
+    /// The index among all pairs of a step and an effect, modulo their number.
+    pub index: u64,
+    /// Chooses the order of the steps.
+    pub order: u64,
+}
+
+/// What may interrupt restarts and actions in one run.
+#[derive(Clone, Debug, Default)]
+pub struct Interruptions {
+    /// Each effect with its length. Steps on the disk get the second one first, and others the first.
+    pub effects: Vec<(Effect, Span)>,
+    /// The tasks of the run without faults. With `None`, only the node's own steps are interrupted.
+    pub usual_tasks: Option<Vec<UsualTask>>,
+}
+
+/// One effect at one step that was seen.
+#[derive(Clone, Debug)]
+pub struct ObservedPair {
+    /// The name of its task in reports, such as "add after restart of db".
+    pub task: String,
+    /// The name of its step.
+    pub step: String,
+    /// What interrupts the step.
+    pub effect: Effect,
+    pub(super) lasts: Span,
+    pub(super) anchor: Anchor,
+    /// The time from the start of the restart or the action to the step.
+    pub(super) delay: Span,
+    /// Whether the step belongs to a request.
+    pub(super) needs_requests: bool,
+}
+
+/// The steps since the restart or the action of a round has begun.
+#[derive(Debug)]
+pub(super) struct Watch {
+    pub(super) interruption: Interruption,
+    steps: Vec<Step>,
+}
+
+impl Watch {
+    pub(super) fn new(interruption: Interruption) -> Watch {
+        Watch { interruption, steps: Vec::new() }
+    }
+
+    pub(super) fn see(&mut self, step: &Step, finder: &StepFinder) {
+        let has_begun = !self.steps.is_empty() || finder.task_of(step) == self.interruption.task;
+        if has_begun && self.steps.len() < MAX_WATCHED_STEPS {
+            self.steps.push(*step);
+        }
+    }
+
+    /// Returns the pairs in the order of their trials: each step has one effect before any has its second,
+    /// and the node's own steps take turns with those of others.
+    pub(super) fn list_pairs(
+        &self,
+        interruptions: &Interruptions,
+        finder: &StepFinder,
+        scope: &FaultScope,
+    ) -> Vec<ObservedPair> {
+        let Some(first) = self.steps.first() else { return Vec::new() };
+        let (own, mut others): (Vec<Step>, Vec<Step>) =
+            self.steps.iter().filter(|step| is_of(step, first)).partition(|step| step.node == first.node);
+        match &interruptions.usual_tasks {
+            Some(tasks) => others.extend(self.list_unusual_steps(tasks, finder)),
+            None => others.clear(),
+        }
+
+        let [own, others] =
+            [own, others].map(|steps| self.pair_with_effects(steps, first, interruptions, finder, scope));
+        let mut pairs = Vec::new();
+        for index in 0..own.len().max(others.len()) {
+            pairs.extend(own.get(index).into_iter().chain(others.get(index)).cloned());
+        }
+        pairs
+    }
+
+    /// Returns the longest repetition of each request and timer, if it has a step that the usual one lacks.
+    /// All its steps count, because the same name may now stand for another message.
+    fn list_unusual_steps(&self, usual_tasks: &[UsualTask], finder: &StepFinder) -> Vec<Step> {
+        let mut repetitions: BTreeMap<(usize, u32), Vec<Step>> = BTreeMap::new();
+        for step in &self.steps {
+            repetitions.entry((step.task, step.repetition)).or_default().push(*step);
+        }
+
+        let mut longest: BTreeMap<usize, Vec<Step>> = BTreeMap::new();
+        for ((task, _), steps) in repetitions {
+            let is_whole = match steps[0].class {
+                TaskClass::Request(_) => {
+                    steps.iter().any(|step| matches!(step.event, StepEvent::Response(_)))
+                }
+                TaskClass::Timer => true,
+                TaskClass::Maintenance(_) => false,
+            };
+            let usual = usual_tasks.iter().find(|usual| usual.name == finder.task_of(&steps[0]));
+            let is_usual = |step: &Step| {
+                let mut usual_steps = usual.into_iter().flat_map(|usual| &usual.steps);
+                usual_steps.any(|(other, kind)| other.number == step.number && kind == finder.kind_of(step))
+            };
+            let is_longest = longest.get(&task).is_none_or(|other| other.len() < steps.len());
+            if is_whole && is_longest && !steps.iter().all(is_usual) {
+                longest.insert(task, steps);
+            }
+        }
+        longest.into_values().flatten().collect()
+    }
+
+    fn pair_with_effects(
+        &self,
+        mut steps: Vec<Step>,
+        first: &Step,
+        Interruptions { effects, .. }: &Interruptions,
+        finder: &StepFinder,
+        scope: &FaultScope,
+    ) -> Vec<ObservedPair> {
+        // No fault can come between the steps of a node in one instant.
+        let mut instants: BTreeSet<(Time, _)> = BTreeSet::new();
+        steps.retain(|step| step.is_of_node() && instants.insert((step.at, step.node)));
+        Key::new(self.interruption.order, "observed").stream().shuffle(&mut steps);
+
+        let mut pairs = Vec::new();
+        for turn in 0..effects.len() {
+            for step in &steps {
+                let (effect, lasts) = &effects[(turn + usize::from(step.uses_disk())) % effects.len()];
+                if applies(effect, step, scope) {
+                    pairs.push(self.to_pair(step, first, effect, *lasts, finder));
+                }
+            }
+        }
+        pairs
+    }
+
+    fn to_pair(
+        &self,
+        step: &Step,
+        first: &Step,
+        effect: &Effect,
+        lasts: Span,
+        finder: &StepFinder,
+    ) -> ObservedPair {
+        let task = finder.task_of(step).to_owned();
+        let kind = finder.kind_of(step).to_owned();
+        ObservedPair {
+            task: if is_of(step, first) {
+                task.clone()
+            } else {
+                format!("{task} after {}", self.interruption.task)
+            },
+            step: finder.name_of(step),
+            effect: effect.clone(),
+            lasts,
+            anchor: Anchor { task, repetition: None, step: Some(kind), number: step.number },
+            delay: step.at.since(first.at),
+            needs_requests: step.request.is_some(),
+        }
+    }
+}
+
+/// Returns whether two steps belong to one repetition of a task.
+fn is_of(step: &Step, other: &Step) -> bool {
+    (step.task, step.repetition) == (other.task, other.repetition)
+}
+
+/// Returns whether an effect may follow a step. Only an outage has an effect between two calls on files.
+fn applies(effect: &Effect, step: &Step, scope: &FaultScope) -> bool {
+    let is_arrival = matches!(step.event, StepEvent::Arrival(_));
+    let is_segment = matches!(step.event, StepEvent::Arrival(Arrival { transport: Transport::Segment, .. }));
+    match effect {
+        Effect::Absence(absence) => {
+            absence.is_allowed(step.node, scope) && (absence.is_outage() || is_arrival)
+        }
+        Effect::Reset => is_segment && scope.connections_of(step.node).is_some(),
+        Effect::Given { .. } | Effect::ClientPause { .. } | Effect::PowerLoss => false,
+    }
+}
