@@ -187,7 +187,7 @@ fn a_kind_of_fault_after_which_no_run_was_judged_must_be_named_by_an_entry() {
         set_entries(&workspace, &entry(needs));
         let output = run(
             &workspace,
-            &format!("hunt {SHORT} --seeds 0..8 --budget 0s --env BUGS=stale-lock --nemesis kill,pause"),
+            &format!("hunt {SHORT} --seeds 8..16 --budget 0s --env BUGS=stale-lock --nemesis kill,pause"),
         );
         assert_says(&output, code, &["no run was judged in full after kills"]);
     }
@@ -423,9 +423,10 @@ fn shards_that_were_not_shrunk_have_one_failure_for_one_bug() {
     let Some(workspace) = service("") else { return };
     let mut faults = BTreeSet::new();
     for number in 1..=2 {
-        let options =
-            format!("--nemesis crash,pause,stall,reset --shard {number}/2 --out part-{number} --json");
-        faults.insert(hunt(&workspace, "unsynced", &options).json()["failures"][0]["faults"].to_string());
+        let options = "--seeds 0..2 --budget 0s --env BUGS=unsynced --nemesis crash,pause,stall,reset --json";
+        let output =
+            run(&workspace, &format!("hunt {SHORT} {options} --shard {number}/2 --out part-{number}"));
+        faults.insert(output.json()["failures"][0]["faults"].to_string());
     }
     assert_eq!(faults.len(), 2, "the shards must differ in their faults: {faults:?}");
     assert_says(&run(&workspace, "merge part-1 part-2 --out whole"), 1, &["FAIL 1 failure in"]);
