@@ -58,7 +58,7 @@ pub(crate) struct Hunt<'a> {
     pub(crate) load: &'a (dyn Fn(&Settings) -> Result<Scenario, Failure> + Sync),
     /// The seeds. Their time includes the calibration.
     pub(crate) batch: Batch<'a>,
-    /// For shrinking the failures. They share a time, and each gets a number of runs.
+    /// The limit for shrinking: a time that all failures share, or a number of runs for each.
     pub(crate) budget: Budget,
     /// When `--for`, `--budget` and their margin have passed, if both are times.
     pub(crate) deadline: Option<Instant>,

@@ -20,7 +20,7 @@ const OPEN_ROUNDS: usize = 6;
 /// How often a player asks whether its action has ended.
 const ACTION_POLL: Span = Span::from_millis(20);
 
-/// The share of its period after which a script no longer waits for an action.
+/// The longest wait for the end of an action, as a share of the script's period. An action may never end.
 const ACTION_SHARE: f64 = 0.4;
 
 #[derive(Debug)]
