@@ -141,7 +141,8 @@ fn main() -> Result<()> {
             Scale::Tiny => [row.tiny_size, 2 * row.tiny_size],
             Scale::Full => [row.size, 10 * row.size],
         };
-        let (small, large) = (measure(row, sizes[0], scale)?, measure(row, sizes[1], scale)?);
+        let small = measure(row, sizes[0], scale)?;
+        let large = measure(row, sizes[1], scale)?;
         println!(
             "| {} | {} / {} {} | {:.3} / {:.3} | {:.1} | {:.0} / {:.0} | {:.1} |",
             row.name,
@@ -176,7 +177,9 @@ fn measure(row: &Row, size: u32, scale: Scale) -> Result<Usage> {
         command.arg(if word == "SELF" { std::env::current_exe()? } else { word.into() });
     }
     command.current_dir(folder.path()).stdout(Stdio::null());
-    let (cpu_before, mut runs, mut peak_megabytes) = (children_cpu_seconds()?, 0, 0.0);
+    let cpu_before = children_cpu_seconds()?;
+    let mut runs = 0;
+    let mut peak_megabytes = 0.0;
     loop {
         let mut child = command.spawn()?;
         let status = loop {
@@ -222,7 +225,8 @@ fn serve_echo(count: usize) -> Result<()> {
     let mut connections = Vec::new();
     for line in std::io::stdin().lines() {
         let request: Value = serde_json::from_str(&line?)?;
-        let (me, body) = (&request["dest"], &request["body"]);
+        let me = &request["dest"];
+        let body = &request["body"];
         let mut response = json!({ "type": "init_ok", "in_reply_to": body["msg_id"] });
         if body["type"] == "echo" {
             while me == "n0" && connections.len() < count {

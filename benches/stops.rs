@@ -103,8 +103,9 @@ struct Measurement {
 }
 
 fn main() -> Result<()> {
-    let (mut is_tiny, mut programs, mut names) =
-        (false, vec![env!("CARGO_BIN_EXE_rumormill").to_owned()], Vec::new());
+    let mut is_tiny = false;
+    let mut programs = vec![env!("CARGO_BIN_EXE_rumormill").to_owned()];
+    let mut names = Vec::new();
     for argument in std::env::args().skip(1).filter(|argument| argument != "--bench") {
         if argument == "tiny" {
             is_tiny = true;
@@ -194,7 +195,8 @@ fn measure(row: &Row, programs: &[String], seconds: u32, runs: u32) -> Result<Ve
         for (index, program) in programs.iter().enumerate() {
             let run = run_once(Command::new(program).args(&words).current_dir(&folder))?;
             if let Some(first) = best.first().filter(|first| first.digest != run.digest) {
-                let (name, expected) = (row.name, &first.digest);
+                let name = row.name;
+                let expected = &first.digest;
                 return Err(format!("{name}: {program} got the digest {}, not {expected}", run.digest).into());
             }
             match best.get_mut(index) {
@@ -247,7 +249,8 @@ fn run_once(command: &mut Command) -> Result<Measurement> {
 /// Exit code 2 is accepted, because a short test may have too few answers for a verdict.
 fn read_output(command: &mut Command) -> Result<(String, String)> {
     let output = command.output()?;
-    let (stdout, stderr) = (String::from_utf8(output.stdout)?, String::from_utf8(output.stderr)?);
+    let stdout = String::from_utf8(output.stdout)?;
+    let stderr = String::from_utf8(output.stderr)?;
     if !matches!(output.status.code(), Some(0 | 2)) {
         return Err(format!("{command:?} ended with {}:\n{stdout}{stderr}", output.status).into());
     }

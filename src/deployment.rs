@@ -395,7 +395,8 @@ impl Deployment {
 
     /// Returns what a scenario of this file knows about it, before anything is drawn.
     pub(crate) fn to_choices(&self) -> SystemChoices {
-        let (mut choices, mut optional) = (SystemChoices::default(), Vec::new());
+        let mut choices = SystemChoices::default();
+        let mut optional = Vec::new();
         for (id, (name, role)) in self.role_ids().zip(&self.roles) {
             let nodes = self.nodes_of(id, &self.members());
             optional.extend(&nodes[role.count().min as usize..]);

@@ -191,7 +191,8 @@ impl Counts {
 impl<'a> History<'a> {
     /// Reads a history in any of its forms. Lines must end with `\n`.
     pub(crate) fn read(text: &'a str, renames: &[Rename]) -> Result<History<'a>, HistoryError> {
-        let (start, names) = (syntax::find_start(text), Names(renames));
+        let start = syntax::find_start(text);
+        let names = Names(renames);
         let mut pairing = Pairing::default();
         match start {
             Some(start)

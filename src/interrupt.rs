@@ -302,7 +302,8 @@ mod tests {
 
     #[test]
     fn uninterrupted_work_writes_all_lines() {
-        let (interrupt, mut out) = (Interrupt::new(), Vec::new());
+        let interrupt = Interrupt::new();
+        let mut out = Vec::new();
         let output = interrupt.run_with_output(&mut out, |mut lines| {
             (0..50_000).for_each(|number| writeln!(lines, "{number}").unwrap());
             lines.flush().unwrap();
@@ -316,7 +317,8 @@ mod tests {
 
     #[test]
     fn interrupted_work_writes_only_complete_lines() {
-        let (interrupt, mut out) = (Interrupt::new(), Vec::new());
+        let interrupt = Interrupt::new();
+        let mut out = Vec::new();
         let signal = interrupt.clone();
         let output: Result<WorkerOutput<()>, Failure> =
             interrupt.run_with_output(&mut out, move |mut lines| {

@@ -255,7 +255,8 @@ pub fn all() -> Protocols {
 #[doc(hidden)]
 pub fn schema(protocols: &Protocols) -> serde_json::Value {
     let mut generator = schemars::generate::SchemaSettings::draft2020_12().into_generator();
-    let (mut protocol_schemas, mut workload_schemas) = (serde_json::Map::new(), serde_json::Map::new());
+    let mut protocol_schemas = serde_json::Map::new();
+    let mut workload_schemas = serde_json::Map::new();
     let mut figures: Vec<Figure> = METRICS.to_vec();
     for entry in protocols.iter() {
         let SettingsSchemas { protocol, workload } = (entry.schemas)(&mut generator);

@@ -87,7 +87,8 @@ fn tree(values: u32) -> (u64, u64) {
 /// What grows is the list of values of each node, and the history.
 #[test]
 fn acknowledged_values_allocate_for_room_and_not_for_messages() {
-    let ((few, before), (more, after)) = (tree(500), tree(1_000));
+    let (few, before) = tree(500);
+    let (more, after) = tree(1_000);
     let each = (after - before) as f64 / (more - few) as f64;
     assert!(each < 0.05, "{each} a delivery");
 }
@@ -124,7 +125,8 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
         figures: [("msgs_per_value".to_owned(), Some(3.0))].into_iter().collect(),
     };
     (0..points.len()).for_each(|point| survey.add(point, &run));
-    let (scenario, command) = (&scenario, String::new());
+    let scenario = &scenario;
+    let command = String::new();
     let findings = Findings {
         repeat: Default::default(),
         scenario,

@@ -37,9 +37,12 @@ enum Client {
 /// Writes `history.edn`.
 pub(crate) fn write(folder: &Path, count: u32, values: Values, count_per_key: u32) -> io::Result<()> {
     let mut file = BufWriter::new(File::create(folder.join("history.edn"))?);
-    let (mut stream, mut store) = (Key::new(0, "history").stream(), BTreeMap::new());
+    let mut stream = Key::new(0, "history").stream();
+    let mut store = BTreeMap::new();
     let mut clients: Vec<_> = (0..CLIENT_COUNT).map(|process| (process, Client::Idle)).collect();
-    let (mut invoked, mut completed, mut time) = (0, 0, 0);
+    let mut invoked = 0;
+    let mut completed = 0;
+    let mut time = 0;
     while completed < count {
         let (process, client) = &mut clients[stream.below(CLIENT_COUNT as u64) as usize];
         time += 1 + stream.below(1_000_000);

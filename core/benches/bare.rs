@@ -23,7 +23,8 @@ pub(crate) fn run(nodes: u32, seed: u64) -> u64 {
     let mut stream = Key::new(seed, "bare").stream();
     let mut heap = BinaryHeap::new();
     let mut seen = vec![false; nodes as usize];
-    let (mut sequence, mut deliveries) = (0_u64, 0_u64);
+    let mut sequence = 0_u64;
+    let mut deliveries = 0_u64;
     seen[0] = true;
     tell(0, 0, nodes, &mut stream, &mut heap, &mut sequence);
     while let Some(Reverse((now, _, to, _))) = heap.pop() {
@@ -190,7 +191,8 @@ impl Tree {
         if waits.timer != Some(generation) {
             return;
         }
-        let (now, half) = (self.now, RETRY.as_nanos() / 2);
+        let now = self.now;
+        let half = RETRY.as_nanos() / 2;
         let mut again = Vec::new();
         for (value, sent) in waits.values.iter_mut().filter(|(_, sent)| sent + half <= now) {
             *sent = now;

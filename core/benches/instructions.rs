@@ -48,7 +48,9 @@ pub(crate) fn profile(words: [&str; 2]) -> Result<Profile, String> {
 /// Returns how often each address of the program was executed. All other libraries count as address 0.
 fn executed(own: &Path, counts: &str) -> BTreeMap<u64, u64> {
     let own = format!("ob={}", own.display());
-    let (mut here, mut is_call, mut executed) = (false, false, BTreeMap::new());
+    let mut here = false;
+    let mut is_call = false;
+    let mut executed = BTreeMap::new();
     for line in counts.lines() {
         if line.starts_with("ob=") {
             here = line == own;

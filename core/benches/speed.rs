@@ -297,7 +297,8 @@ fn grown(nodes: u32) -> String {
     let empty = peak_memory();
     let row = least(turns(nodes), |seed| simulated(gossip(nodes, 1, seed)), None);
     let per_node = row.peak.saturating_sub(empty) as f64 / f64::from(nodes);
-    let (each, peak) = (row.ours / row.events as f64, row.peak as f64 / 1e6);
+    let each = row.ours / row.events as f64;
+    let peak = row.peak as f64 / 1e6;
     format!("{nodes:<10} {:>10} {each:>9.1} {peak:>10.1} {per_node:>11.0}", row.events)
 }
 

@@ -412,7 +412,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             }
             return true;
         }
-        let (transition, client_host_event) = (self.next_transition(), self.next_client_host_event());
+        let transition = self.next_transition();
+        let client_host_event = self.next_client_host_event();
         let next = transition.min(client_host_event).min(self.next_invocation());
         let reaction = self.next_reaction();
         if reaction <= next && reaction < self.bounds.pauses_at {

@@ -101,7 +101,8 @@ impl NodeFiles {
     /// Returns an action if the disk refuses the call, or if the call must begin again.
     pub(crate) fn prepare_call(&mut self, caller: &mut Caller<'_>) -> Option<Action> {
         self.ask_disk(caller, |disk| {
-            let (row, arguments) = (disk.caller.call.row(), disk.caller.call.arguments);
+            let row = disk.caller.call.row();
+            let arguments = disk.caller.call.arguments;
             if let Some(errno) = row.errno_with_disk {
                 // Programs do without the other calls, as on an old kernel.
                 if errno == EPERM || row.gap.is_some() {

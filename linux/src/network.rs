@@ -409,7 +409,8 @@ impl SocketTable {
         endpoints: Endpoints,
         peer_open: Option<&Packet>,
     ) -> Connection {
-        let (settings, initial_seq) = (self.sockets[id].options.to_tcp_settings(), self.next_initial_seq);
+        let settings = self.sockets[id].options.to_tcp_settings();
+        let initial_seq = self.next_initial_seq;
         self.next_initial_seq += SEQS_PER_CONNECTION;
         Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue)
     }

@@ -72,7 +72,8 @@ pub(crate) struct Node {
 impl Node {
     /// Starts to trace a process that has stopped itself.
     pub(crate) fn seize(root: Process) -> io::Result<Node> {
-        let (root_pid, watchdog) = (root.pid, Watchdog::new()?);
+        let root_pid = root.pid;
+        let watchdog = Watchdog::new()?;
         let mut scheduler = Scheduler::default();
         scheduler.add(Tracee::seize(root_pid)?, root_pid);
         Ok(Node {

@@ -43,15 +43,18 @@ pub(crate) fn find_first_difference(
     traces: [(&'static str, &Path); 2],
 ) -> Result<Option<Difference>, Failure> {
     let [(name_a, path_a), (name_b, path_b)] = traces;
-    let (mut trace_a, mut trace_b) = (TraceLines::open(path_a)?, TraceLines::open(path_b)?);
+    let mut trace_a = TraceLines::open(path_a)?;
+    let mut trace_b = TraceLines::open(path_b)?;
     // A truncated trace may be empty, and so lack its header.
     let engine_of = |line: Option<String>| {
         line.and_then(|line| header(&line).ok()).map_or(ENGINE, |header| header.engine())
     };
-    let (engine_a, engine_b) = (engine_of(trace_a.next_line()?), engine_of(trace_b.next_line()?));
+    let engine_a = engine_of(trace_a.next_line()?);
+    let engine_b = engine_of(trace_b.next_line()?);
     let mut context = VecDeque::new();
     for event_number in 1_u64.. {
-        let (mut a, mut b) = (trace_a.next_event()?, trace_b.next_event()?);
+        let mut a = trace_a.next_event()?;
+        let mut b = trace_b.next_event()?;
         while !matches!((&a, &b), (Some(a), Some(b)) if is_same_event(a, b)) {
             // An older engine does not write the kinds of events that were added later.
             // Skip those in the other trace.

@@ -276,7 +276,8 @@ impl<'a> Search<'a> {
             return None;
         }
         scenarios.retain(|scenario| self.known.insert(stable_hash(scenario)));
-        let (protocol, mut fastest) = (self.protocol, None::<Trial>);
+        let protocol = self.protocol;
+        let mut fastest = None::<Trial>;
         let run = |(): &mut (), scenario| Some(Trial::run(protocol, scenario));
         run_in_order(scenarios.into_iter(), &mut vec![(); self.jobs], run, |trial| {
             self.count(&trial);
@@ -318,14 +319,16 @@ impl<'a> Search<'a> {
             faults.clear();
         }
         let count = (faults.len() + base.deviations.len()) as u64;
-        let (turn, rank) = (number.checked_rem(count)? as usize, (number / count) as usize);
+        let turn = number.checked_rem(count)? as usize;
+        let rank = (number / count) as usize;
         let Some(&index) = faults.get(turn) else {
             let moved = self
                 .place_deviations(base.clone(), |index| if index == turn - faults.len() { rank } else { 0 });
             return Some(moved).filter(|moved| !self.known.contains(&stable_hash(moved)));
         };
         let times = self.list_times(base, index);
-        let (round, at) = (rank.checked_div(times.len())?, times[rank % times.len()]);
+        let round = rank.checked_div(times.len())?;
+        let at = times[rank % times.len()];
         let mut moved = base.clone();
         // What a power loss keeps is drawn from its time, so each round has other draws.
         // Other faults would only repeat themselves.
@@ -338,7 +341,8 @@ impl<'a> Search<'a> {
     /// They come from a run without it, because it cuts short what it hits.
     fn list_times(&mut self, base: &Scenario, index: usize) -> &[Time] {
         self.fault_times.entry((stable_hash(base), index)).or_insert_with(|| {
-            let (mut without, mut moments) = (base.clone(), Moments::default());
+            let mut without = base.clone();
+            let mut moments = Moments::default();
             let fault = without.faults.remove(index);
             self.run_count += 1;
             self.protocol.run(&without, None, Some(&mut moments));

@@ -93,7 +93,9 @@ pub(crate) fn run_with_requests(
 ) -> Result<(TracedRun, Option<ExplicitScenario>), Failure> {
     let RecordOptions { trace, final_report, page_window, wants_timeline, will_shrink } = options;
     let mut draft = trace.map(open_draft).transpose()?;
-    let (original, scenario, is_traced) = (scenario, scenario.clone(), draft.is_some());
+    let original = scenario;
+    let scenario = scenario.clone();
+    let is_traced = draft.is_some();
     let may_be_repeated = requests.is_some() && first.is_none() && page_window.is_none();
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
@@ -165,7 +167,8 @@ impl TracedRun {
         let of_page = self.recording.as_ref().map(|recording| &*recording.timeline);
         let timeline = self.timeline.as_ref().or(of_page).filter(|_| self.summary.verdict == Verdict::Fail);
         let Some(mut timeline) = timeline.cloned() else { return Ok(()) };
-        let (scenario, summary) = (scenario.clone(), self.summary.clone());
+        let scenario = scenario.clone();
+        let summary = self.summary.clone();
         let compared = interrupt.run_interruptible(move || {
             add_neighbours(protocol, &scenario, &summary, &mut timeline);
             timeline

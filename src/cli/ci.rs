@@ -210,7 +210,8 @@ impl CiArgs {
         reserved: &[ReservedFile<'_>],
         command: impl FnOnce(&mut Suite) -> CliResult,
     ) -> CliResult {
-        let (path, started_at) = (self.junit.as_deref(), now());
+        let path = self.junit.as_deref();
+        let started_at = now();
         check_conflicts(reserved, &[("--junit", path)])?;
         path.map_or(Ok(()), prepare_path)?;
         let is_wanted = path.is_some() || crate::report::ci_log::is_running_actions();

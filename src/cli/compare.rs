@@ -108,7 +108,8 @@ pub(super) fn compare(
 
 fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: &mut dyn Write) -> CliResult {
     let [before, after] = folders.map(|folder| StoredSweep::open(protocols, folder));
-    let (before, after) = (before?, after?);
+    let before = before?;
+    let after = after?;
     let columns = load::stored_columns(&args.figures, &after.base, &folders)?;
     // Runs are paired by seed and by the label of their varied settings. If each sweep has only one
     // combination of settings, the label is left empty, so that the runs are paired even if these settings
@@ -122,7 +123,8 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
         })?;
         Ok::<_, Failure>(runs)
     };
-    let (earlier_runs, later_runs) = (read_runs(&before)?, read_runs(&after)?);
+    let earlier_runs = read_runs(&before)?;
+    let later_runs = read_runs(&after)?;
     let comparison = Comparison::new(&earlier_runs, &later_runs, &columns);
     let unknown = later_runs.count_unknown(&earlier_runs);
     let names = [&*folders[0].to_string_lossy(), &*folders[1].to_string_lossy()];
@@ -132,7 +134,8 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
             format!("{names} have no runs with the same seed and settings, so nothing can be compared");
         return Err(Failure::usage(text));
     }
-    let (columns, comparison) = (&columns, &comparison);
+    let columns = &columns;
+    let comparison = &comparison;
     let is_repair = comparison.mended > 0 && !earlier_runs.has_pass();
     let report = ComparisonReport {
         names,
@@ -144,7 +147,9 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     };
     let text = report.to_text();
     print(out, &if args.json { report.to_json() } else { text.clone() })?;
-    let (is_worse, word, repeat) = (report.is_worse(), report.verdict(), &command_for_charts(None));
+    let is_worse = report.is_worse();
+    let word = report.verdict();
+    let repeat = &command_for_charts(None);
     let compared = ComparisonPage { names, columns, comparison, text: &text, word, is_worse, repeat };
     let svg = || drawing(&compared).file(960, "comparison");
     if let Some(path) = &args.html.html {
@@ -264,7 +269,8 @@ impl ComparisonReport<'_> {
 
     fn to_text(&self) -> String {
         let ComparisonReport { names: [before, after], comparison, .. } = self;
-        let (verdict, pairs) = (self.verdict(), format_count(comparison.pairs, "pair"));
+        let verdict = self.verdict();
+        let pairs = format_count(comparison.pairs, "pair");
         let indent = verdict.len() + 2;
         let header = [
             format!("{verdict}  {}", self.conclusion()),
@@ -329,7 +335,8 @@ impl ComparisonReport<'_> {
 
     fn to_row(&self, change: &Change, has_points: bool) -> Vec<Cell> {
         let column = &self.columns[change.column];
-        let (before, after) = (change.before.p50, change.after.p50);
+        let before = change.before.p50;
+        let after = change.after.p50;
         let percent = 100.0 * (after - before) / before;
         let percent = if percent.is_finite() { format!("{percent:+.1} %") } else { "-".to_owned() };
         let mut cells = Vec::from_iter(has_points.then(|| Cell::left_aligned(change.point.clone())));

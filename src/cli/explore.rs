@@ -226,7 +226,8 @@ pub(super) fn explore(
         return Ok(crate::report::exit_code(counts.verdict()));
     }
     let base = args.base_scenario(&loaded, &loaded.scenario);
-    let (shard, engines) = (args.shard, vec![ENGINE]);
+    let shard = args.shard;
+    let engines = vec![ENGINE];
     let mut scope = ExploreScope { loaded: &loaded, base, bounds, shard, engines, interrupt: &interrupt };
     let mut durations = BTreeMap::new();
     let results = run_remaining(protocols, args, &mut scope, &budget, &mut durations)?;
@@ -284,7 +285,8 @@ fn run_remaining(
 ) -> Result<ExploreResults, Failure> {
     let (manifest, points) = storage::build_manifest(scope);
     let manifest = resume_manifest(protocols, args.out.as_deref(), manifest)?;
-    let (mut results, mut stored_count) = (ExploreResults::default(), 0);
+    let mut results = ExploreResults::default();
+    let mut stored_count = 0;
     let mut folder = None;
     if let Some(path) = &args.out {
         let on_line = |deviations: usize, stored_part: &StoredPart| {

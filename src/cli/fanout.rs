@@ -168,7 +168,8 @@ impl FanoutReport {
     /// Returns two tables, with an explanation of their columns and rows.
     fn format_tables(&self) -> String {
         let FanoutReport { nodes, rounds, target, loss, .. } = *self;
-        let (cluster, rounds_and_loss) = (format_count(nodes, "node"), format_rounds_and_loss(rounds, loss));
+        let cluster = format_count(nodes, "node");
+        let rounds_and_loss = format_rounds_and_loss(rounds, loss);
         let title = format!("To how many peers K must a node send a rumour? {cluster}, {rounds_and_loss}");
         let row = |name: &str, [fanout, miss, below, messages]: [String; 4]| {
             format!("{name:<9}  {fanout:>5}  {miss:>13}  {below:>10}  {messages:>8}\n")
@@ -268,7 +269,9 @@ impl ExactFanouts {
     /// Records the result for one criterion.
     /// `method` and `error_bound` describe the less exact of the recorded results.
     fn record(&mut self, criterion: Criterion, result: &MinFanout) {
-        let (fanout, answer, messages) = (Some(result.fanout), &result.at, Some(result.at.expected_messages));
+        let fanout = Some(result.fanout);
+        let answer = &result.at;
+        let messages = Some(result.at.expected_messages);
         let failure_below = result.below.as_ref().map(|answer| criterion.failure(answer));
         match criterion {
             Criterion::PerNode => {

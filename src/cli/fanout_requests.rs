@@ -110,7 +110,8 @@ fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
     let search = |setting: &Setting, criterion| {
         min_fanout_within(setting, target, criterion, Work::new(2 * MAX_REQUEST_WORK))
     };
-    let (push_per_node, push_atomic) = (search(&push, Criterion::PerNode), search(&push, Criterion::Atomic));
+    let push_per_node = search(&push, Criterion::PerNode);
+    let push_atomic = search(&push, Criterion::Atomic);
     let once_per_node = search(&push_once, Criterion::PerNode);
     let once_atomic = search(&push_once, Criterion::Atomic);
     let fanout_and_miss = match method {

@@ -143,7 +143,8 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
         Some(last) => last.parse::<u64>().ok().map(|last| u128::from(last) + 1),
         None => last.parse::<u128>().ok(),
     };
-    let (end, max) = (end.ok_or_else(usage)?, u64::MAX);
+    let end = end.ok_or_else(usage)?;
+    let max = u64::MAX;
     if end == u128::from(max) + 1 {
         return Err(format!(
             "a range cannot include the largest seed, {max}; run it alone with run --seed {max}"
@@ -205,8 +206,8 @@ impl LoadedScenario<'_> {
             Overridden::No => &self.arguments[..1],
             Overridden::Yes => &self.arguments,
         };
-        let (program, arguments) =
-            (program_path(), [&[&*shell_words(arguments)], options].concat().join(" "));
+        let program = program_path();
+        let arguments = [&[&*shell_words(arguments)], options].concat().join(" ");
         format!("{program} {command} {arguments} {}", tested_program::program_arguments(self))
             .trim_end()
             .to_owned()
@@ -444,7 +445,8 @@ fn nulls_with_defaults(document: &Document, scenario: &Scenario) -> Vec<(String,
     let path = format!("protocol.{}", scenario.protocol.name);
     let Some(Ok(written)) = document.get::<serde_json::Value>(&path) else { return Vec::new() };
     let used = serde_json::to_value(&scenario.protocol).unwrap_or_default();
-    let (mut pending, mut found) = (vec![(path, &written, &used[&scenario.protocol.name])], Vec::new());
+    let mut pending = vec![(path, &written, &used[&scenario.protocol.name])];
+    let mut found = Vec::new();
     while let Some((path, written, used)) = pending.pop() {
         let is_off = used.is_null() || *used == 0 || *used == "0s" || *used == false;
         if written.is_null() && !is_off && !used.is_object() {

@@ -94,7 +94,8 @@ impl<'a> RunPage<'a> {
 
     /// Builds the view and the description of the run, and returns the text that `draw` makes of them.
     pub(super) fn render(&self, draw: &dyn Fn(&RunView<'_>, &RunDescription<'_>) -> String) -> String {
-        let (run, members) = (self.recording, &self.members);
+        let run = self.recording;
+        let members = &self.members;
         let Annotations { note, extra_html: above, failure_curve, cursor: at, grace } = self.annotations;
         let spread =
             Spread { regions: self.regions.clone(), ..Spread::with_grace_period(run, members, grace) };

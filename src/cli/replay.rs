@@ -109,7 +109,8 @@ pub(super) fn replay(
 impl Args {
     /// Returns the window of events that `--from`, `--until` and `--node` select.
     fn window(&self, find_node: impl Fn(&str) -> Result<NodeId, Failure>) -> Result<Window, Failure> {
-        let (from, until) = (self.from.unwrap_or(Window::ALL.from), self.until.unwrap_or(Window::ALL.until));
+        let from = self.from.unwrap_or(Window::ALL.from);
+        let until = self.until.unwrap_or(Window::ALL.until);
         if from > until {
             return Err(Failure::usage(format!("--from {from} is after --until {until}")));
         }
@@ -156,7 +157,8 @@ fn print_events(
     out: &mut dyn Write,
 ) -> Result<Summary, Failure> {
     let _quiet = QuietPanics::begin();
-    let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
+    let protocol = loaded.protocol();
+    let scenario = loaded.scenario.clone();
     let work = move |lines| {
         let transcript = new_transcript(lines, window).with_names(&scenario.names);
         let mut transcript = transcript_with_extent(transcript, extent);
@@ -199,7 +201,8 @@ fn compare_with_trace(
         true => String::new(),
         false => format!(" (theirs is from engine {engine}, ours from engine {ENGINE})"),
     };
-    let (path, number) = (trace.display(), difference.event_number);
+    let path = trace.display();
+    let number = difference.event_number;
     print(out, &format!("{path}: event {number} differs{engine_note}\n{difference}"))?;
     Ok((summary, true))
 }
@@ -220,7 +223,8 @@ fn check_header(loaded: &LoadedScenario<'_>, trace: &Path) -> Result<u32, Failur
         let text = format!("{path}: the trace is of {field} {stored}, and this run of {current}");
         return Err(Failure::usage(text));
     }
-    let (stored_seed, seed) = (stored.seed, current.seed);
+    let stored_seed = stored.seed;
+    let seed = current.seed;
     if stored_seed != seed {
         let text = format!("the trace is of seed {stored_seed}, and this run of {seed}");
         return Err(Failure::usage(format!("{path}: {text}; give --seed {stored_seed}")));

@@ -82,7 +82,8 @@ pub(super) fn shrink(
             format!("{}: cannot write the scenario; give a file in an existing folder", path.display());
         return Err(Failure { exit: Exit::Io, text });
     }
-    let (protocol, logs) = (loaded.protocol(), args.run.logs.to_settings()?);
+    let protocol = loaded.protocol();
+    let logs = args.run.logs.to_settings()?;
     let interrupt = Interrupt::install()?;
     let mut failing = FailingRun::new(loaded.subject(), &loaded.scenario, progress_output());
     failing.found_lengths.clone_from(&loaded.found.lengths);

@@ -121,7 +121,8 @@ fn load_and_sweep(
     if let Some(folder) = &args.out
         && let Some(original) = load_original_scenario(protocols, folder, &args.scenario, &base, &overrides)?
     {
-        let (name, folder) = (&args.scenario, folder.display());
+        let name = &args.scenario;
+        let folder = folder.display();
         print_note(&format!(
             "{folder}: {name} has changed since this sweep began; the sweep continues with the old scenario"
         ));
@@ -282,7 +283,8 @@ fn run_remaining(
     if let Some(path) = &args.out {
         // Collect the stored runs 1, 2, 4, 8, ... and the last.
         // To detect a changed program, the last is rerun, or all if the engine differs.
-        let (mut stored_count, mut samples) = (0_u64, Vec::new());
+        let mut stored_count = 0_u64;
+        let mut samples = Vec::new();
         let state = Folder::open(path, manifest, points, |point, record| {
             summary.add(point, record);
             cases.add(point, record, Duration::ZERO);
@@ -405,7 +407,8 @@ fn logged_protocols(
 fn note_resume(path: &Path, folder: &Folder, total: u64) {
     let path = path.display();
     if folder.behind > 0 {
-        let (damaged_run, later_runs) = (folder.runs + 1, folder.behind);
+        let damaged_run = folder.runs + 1;
+        let later_runs = folder.behind;
         print_note(&format!(
             "{path}: run {damaged_run} is damaged; it is repeated, and so are the {later_runs} complete runs after it"
         ));
@@ -445,7 +448,8 @@ fn report_incomplete(
 /// Moves the stored runs of an earlier engine to a backup file, so that all runs of the sweep come from one
 /// engine.
 pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifest) -> Result<(), Failure> {
-    let (runs, engine) = (folder.runs, folder.manifest.engine_names(" and "));
+    let runs = folder.runs;
+    let engine = folder.manifest.engine_names(" and ");
     let backup = folder.restart(manifest)?;
     print_note(&format!(
         "{}: the {runs} stored runs are from engine {engine}, and this program has engine {ENGINE}, so they are repeated; the old runs are moved to {}",

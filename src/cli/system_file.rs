@@ -244,7 +244,8 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     let saved: SystemChoices = document.get::<Option<_>>("system").transpose()?.flatten().unwrap_or_default();
     let saved_names: Vec<String> =
         document.get::<Option<_>>("names").transpose()?.flatten().unwrap_or_default();
-    let (mut choices, names) = (deployment.to_choices(), deployment.node_names());
+    let mut choices = deployment.to_choices();
+    let names = deployment.node_names();
     let is_replaced = |name: &str| options.iter().any(|option| option.split('=').next() == Some(name));
     require_known(
         "role",

@@ -127,7 +127,8 @@ pub(super) fn check_program_given<'a>(
 ) -> Result<(), Failure> {
     let is_replaced = loaded.scenario.program.is_some() || changed_keys.any(|key| key == "protocol");
     let Some(program) = loaded.saved_program.as_ref().filter(|_| !is_replaced) else { return Ok(()) };
-    let (file, options) = (&loaded.arguments[0], printable(&format_options(program)));
+    let file = &loaded.arguments[0];
+    let options = printable(&format_options(program));
     if program.system.is_some() {
         return Err(Failure::usage(format!("{file}: {NEEDS_SYSTEM_FILE}")));
     }

@@ -290,7 +290,8 @@ fn export_run(
     filter: Part,
     writer: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
+    let protocol = loaded.protocol();
+    let scenario = loaded.scenario.clone();
     let interrupt = Interrupt::install()?;
     let _quiet = QuietPanics::begin();
     let WorkerOutput { result, write_result } = interrupt.run_with_output(writer, move |lines| {

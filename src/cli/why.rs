@@ -126,7 +126,8 @@ impl WhyAnalysis {
         max_transcript_lines: usize,
         interrupt: &Interrupt,
     ) -> Result<WhyAnalysis, Failure> {
-        let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
+        let protocol = loaded.protocol();
+        let scenario = loaded.scenario.clone();
         let first_run = interrupt.run_interruptible(move || {
             let scenario = explicit(protocol, &scenario);
             let mut instants = Instants::default();
@@ -139,7 +140,8 @@ impl WhyAnalysis {
         let problem = summary.problems.first().map_or(&fingerprint, |problem| &problem.text).clone();
         let make_replayer = || {
             let mut runs = protocol.trials(&scenario);
-            let (scenario, fingerprint) = (&scenario, &fingerprint);
+            let scenario = &scenario;
+            let fingerprint = &fingerprint;
             move |reseed: Reseed| {
                 let run_directly = |_| protocol.run(scenario, Some(reseed), None).fingerprint(scenario);
                 let is_unknown =
@@ -155,8 +157,9 @@ impl WhyAnalysis {
         let samples = budget.samples;
         // After the grid, a binary search examines more instants. Assume at most 32 of them.
         let max_runs = u64::from(samples) * (u64::from(budget.grid) + 32);
-        let (mut runs, mut failures, mut bar) =
-            (0, 0, ProgressBar::new(progress_output(), "seeds", max_runs, 0));
+        let mut runs = 0;
+        let mut failures = 0;
+        let mut bar = ProgressBar::new(progress_output(), "seeds", max_runs, 0);
         let mut points = Vec::new();
         let on_point = |point: &Point| {
             points.push(*point);

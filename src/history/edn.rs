@@ -114,7 +114,8 @@ impl<'a> EdnReader<'a> {
         self.offset += 1;
         json.push('{');
         while self.has_element(b'}', depth)? {
-            let (key_offset, key_start) = (self.offset, json.len());
+            let key_offset = self.offset;
+            let key_start = json.len();
             self.convert_form(json, depth + 1)?;
             if !json[key_start..].starts_with('"') {
                 // The key as it was written.
@@ -163,7 +164,8 @@ impl<'a> EdnReader<'a> {
     }
 
     fn take_word(&mut self) -> &'a str {
-        let (bytes, start) = (self.text.as_bytes(), self.offset);
+        let bytes = self.text.as_bytes();
+        let start = self.offset;
         while self.offset < bytes.len() {
             match bytes[self.offset] {
                 b' ' | b'\t' | b'\n' | b'\x0c' | b',' | b';' | b'"' => break,
@@ -178,7 +180,8 @@ impl<'a> EdnReader<'a> {
     /// Takes a form such as `#"\d+"`, whose escapes are not those of strings, and returns the text between
     /// its delimiters.
     fn take_verbatim(&mut self, close: char) -> Result<&'a str, EdnError> {
-        let (rest, mut is_escaped) = (&self.rest()[2..], false);
+        let rest = &self.rest()[2..];
+        let mut is_escaped = false;
         let is_end = |c: char| {
             let is_end = c == close && !is_escaped;
             is_escaped = c == '\\' && !is_escaped;

@@ -62,7 +62,8 @@ impl<'a> Entry<'a> {
         let Members(members) = serde_json::from_str(json).map_err(|error| describe_json_error(&error))?;
         let mut entry = Entry { names, slots: Vec::with_capacity(8), other_keys: Vec::new() };
         for (key, value) in members {
-            let (key, json) = (to_name(key.get()), value.get());
+            let key = to_name(key.get());
+            let json = value.get();
             let (field, rank) = match names.look_up_key(&key) {
                 KeyMeaning::Known { field, rank } => (field, rank),
                 KeyMeaning::Unknown => {
@@ -143,7 +144,8 @@ impl<'a> Entry<'a> {
     pub(super) fn entry_type(&self) -> Result<Option<EntryType>, String> {
         let Some((slot, name)) = self.slot(Field::Type).zip(self.name(Field::Type)) else { return Ok(None) };
         self.names.look_up_type(&name).map(Some).ok_or_else(|| {
-            let (key, name) = (&slot.key, quote(&name));
+            let key = &slot.key;
+            let name = quote(&name);
             format!(
                 "the {key} {name} is unknown; write invoke, ok, fail (no effect) or info (unknown effect). Or say what it means, with \
                  --rename NAME=ok for the word, or --rename {key}=op for the key"
@@ -159,7 +161,8 @@ impl<'a> Entry<'a> {
         if !has_parts {
             return self.get(Field::Value).map(|value| self.to_value(value, function));
         }
-        let (from, to) = (self.get(Field::From), self.get(Field::To).or_else(|| self.get(Field::Value))?);
+        let from = self.get(Field::From);
+        let to = self.get(Field::To).or_else(|| self.get(Field::Value))?;
         Some(self.to_value(&format!("[{},{to}]", from.unwrap_or("null")), function))
     }
 
@@ -254,7 +257,8 @@ impl<'a> Entry<'a> {
         let parse = |field: Field| {
             let Some((slot, text)) = self.slot(field).zip(self.name(field)) else { return Ok(None) };
             parse_time(&text, ATTOS_PER_SECOND).map(Some).ok_or_else(|| {
-                let (key, json) = (quote(&slot.key), quote(slot.json));
+                let key = quote(&slot.key);
+                let json = quote(slot.json);
                 format!(
                     "{key} is {json}; write a number of seconds, or a time such as 2030-05-17T08:30:00.25Z"
                 )

@@ -126,7 +126,8 @@ impl History<'_> {
 
     /// Returns at least one workload, or else the error of the workload that fits the most operations.
     fn fitting_workloads(&self) -> Result<Vec<WorkloadKind>, HistoryError> {
-        let (mut kinds, mut errors) = (Vec::new(), Vec::new());
+        let mut kinds = Vec::new();
+        let mut errors = Vec::new();
         for kind in <WorkloadKind as clap::ValueEnum>::value_variants() {
             let Fit { count, first_error } = kind.assess(self);
             match first_error {
@@ -261,7 +262,8 @@ impl History<'_> {
     }
 
     fn describe_functions_without_success(&self) -> Option<String> {
-        let (mut tried, mut succeeded) = (IndexSet::default(), IndexSet::default());
+        let mut tried = IndexSet::default();
+        let mut succeeded = IndexSet::default();
         for operation in &self.operations {
             let is_ok = matches!(operation.outcome, Outcome::Ok(_));
             if is_ok { &mut succeeded } else { &mut tried }.insert(&*operation.function);

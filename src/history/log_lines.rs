@@ -85,7 +85,8 @@ impl Columns<'_> {
             function if function.starts_with(':') => text(function),
             _ => return Err("the function is missing, such as :read".to_owned()),
         };
-        let (mut value, mut reader) = (String::new(), EdnReader::new(self.rest, 0));
+        let mut value = String::new();
+        let mut reader = EdnReader::new(self.rest, 0);
         match reader.convert(&mut value) {
             Ok(()) => {}
             // These values are only quoted.
@@ -97,8 +98,9 @@ impl Columns<'_> {
             Err(error) => return Err(error.to_string()),
         }
         let error = Some(self.rest[reader.offset..].trim()).filter(|error| !error.is_empty());
-        let (process, entry_type, error) =
-            (text(self.process), text(self.entry_type), error.map_or("null".to_owned(), text));
+        let process = text(self.process);
+        let entry_type = text(self.entry_type);
+        let error = error.map_or("null".to_owned(), text);
         Ok(format!(
             r#"{{"process":{process},"type":{entry_type},"f":{function},"value":{value},"error":{error}}}"#
         ))

@@ -24,7 +24,8 @@ pub(super) fn assign_numbers(
         node_numbers.iter().flatten().max().map_or(MAX_KEPT_NUMBER.min(nodes.len() as u32), |last| last + 1);
     let mut meanings = IndexMap::default();
     for operation in operations {
-        let (process, node) = (operation.client.0 as usize, operation.node.index());
+        let process = operation.client.0 as usize;
+        let node = operation.node.index();
         if let Some(numbers) = &client_numbers {
             operation.client = ClientId(numbers[process]);
         }

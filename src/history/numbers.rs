@@ -46,8 +46,11 @@ fn parse_timestamp(text: &str) -> Option<Attos> {
 /// Writes each whole number in a JSON text as an integer.
 /// Many programs print 1 as `1.0`, or only some of their numbers.
 pub(crate) fn normalize_numbers(json: &str) -> Cow<'_, str> {
-    let (bytes, mut normalized) = (json.as_bytes(), String::new());
-    let (mut offset, mut copied, mut is_in_string) = (0, 0, false);
+    let bytes = json.as_bytes();
+    let mut normalized = String::new();
+    let mut offset = 0;
+    let mut copied = 0;
+    let mut is_in_string = false;
     while let Some(&byte) = bytes.get(offset) {
         let start = offset;
         offset += 1;

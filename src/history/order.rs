@@ -53,7 +53,8 @@ pub(super) fn resolve_disorder(
 
 /// Says why the times cannot be those at which the events happened.
 fn find_flaw_of_times(events: &[Event], operation_count: usize) -> Option<String> {
-    let (mut starts, mut has_durations) = (vec![0; operation_count], false);
+    let mut starts = vec![0; operation_count];
+    let mut has_durations = false;
     for Event { operation, side, time, place } in events {
         match (*time, side) {
             (None, _) => return Some(format!("{place} has no time")),
@@ -92,7 +93,8 @@ pub(super) fn put_in_order(
     // Times since 1970 become times since the first event.
     let is_offset = |(first, last): &(Attos, Attos)| *first < 0 || last / ATTOS_PER_NANO > *shown_nanos.end();
     let origin = range.filter(is_offset).map_or(0, |(first, _)| first);
-    let (mut now, mut has_started) = (Time::ZERO, vec![false; operations.len()]);
+    let mut now = Time::ZERO;
+    let mut has_started = vec![false; operations.len()];
     for (index, event) in (0..).zip(events) {
         let nanos = match clock {
             Clock::Recorded => event.time.map_or(0, |time| ((time - origin) / ATTOS_PER_NANO) as u64),

@@ -210,12 +210,14 @@ impl Pairing {
         if let Some(function) = entry.function().filter(|function| **function != *operation.function)
             && let Some(invoked) = operation.places[0]
         {
-            let (completed, open) = (quote(&function), quote(&operation.function));
+            let completed = quote(&function);
+            let open = quote(&operation.function);
             return Err(format!(
                 "this entry completes {completed}, but its process has invoked {open} in {invoked}"
             ));
         }
-        let (function, is_whole) = (&*operation.function, operation.places[0] == Some(place));
+        let function = &*operation.function;
+        let is_whole = operation.places[0] == Some(place);
         let is_denied = is_whole && entry_type == EntryType::Ok && entry.is_denied(function);
         let entry_type = if is_denied { EntryType::Fail } else { entry_type };
         // A completion may repeat its argument.

@@ -97,7 +97,8 @@ pub(super) struct Fit {
 }
 
 pub(super) fn assess<W: Recorded>(history: &History<'_>) -> Fit {
-    let (mut count, mut errors) = (0, Vec::new());
+    let mut count = 0;
+    let mut errors = Vec::new();
     for row in translate_each::<W>(history) {
         match row {
             Ok(_) => count += 1,
@@ -149,15 +150,16 @@ fn translate_each<W: Recorded>(
 
 fn decode_bodies<W: Workload>(call: &Call<'_>) -> Result<(W::Request, Option<W::Response>), String> {
     let describe = |body: &str, error| format!("{}: {error}", quote(body));
-    let (request, response) =
-        (call.argument.unwrap_or_default(), Some(call.result).filter(|body| *body != "null"));
+    let request = call.argument.unwrap_or_default();
+    let response = Some(call.result).filter(|body| *body != "null");
     let response = response.map(|body| decode(&body_type(body), body).map_err(|error| describe(body, error)));
     Ok((decode(call.function, request).map_err(|error| describe(request, error))?, response.transpose()?))
 }
 
 impl<'a> Call<'a> {
     fn new(operation: &'a Operation, has_pairs: bool) -> Call<'a> {
-        let (argument, result) = (operation.argument.as_deref(), result_of(operation));
+        let argument = operation.argument.as_deref();
+        let result = result_of(operation);
         let [keyed_argument, keyed_result] =
             [argument, result].map(|json| split_pair(json.filter(|_| has_pairs)?));
         let key = keyed_argument.or(keyed_result).and_then(|(key, _)| Value::parse(key).ok());
@@ -179,7 +181,8 @@ impl<'a> Call<'a> {
 
     fn parse<T: Deserialize<'a>>(&self, json: &'a str, expected: &str) -> Result<T, String> {
         serde_json::from_str(json).map_err(|error| {
-            let (function, cause) = (quote(self.function), describe_json_error(&error));
+            let function = quote(self.function);
+            let cause = describe_json_error(&error);
             format!("the value of {function} must be {expected}, but it is {} ({cause})", quote(json))
         })
     }

@@ -22,7 +22,9 @@ pub(super) fn describe_operation_limit() -> String {
 /// Reads a text in constant memory, and returns an error as soon as it exceeds a limit.
 /// Errors of `text` are left to the next reader.
 pub(crate) fn check_size(mut text: impl Read, renames: &[Rename]) -> Result<(), HistoryError> {
-    let (mut chunk, mut tally, mut total) = (vec![0; CHUNK_BYTES], Tally::default(), 0);
+    let mut chunk = vec![0; CHUNK_BYTES];
+    let mut tally = Tally::default();
+    let mut total = 0;
     let mut is_counted = !Names(renames).has_name_for_invoke();
     while let Ok(length @ 1..) = text.read(&mut chunk) {
         let bytes = &chunk[..length];

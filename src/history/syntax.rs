@@ -27,7 +27,8 @@ enum Notation {
 
 /// Returns the first line that begins with a map, or with a vector of maps.
 pub(super) fn find_start(text: &str) -> Option<Start> {
-    let (mut offset, mut title) = (0, None);
+    let mut offset = 0;
+    let mut title = None;
     for (index, line) in text.split_inclusive('\n').enumerate() {
         let content = line.trim_start();
         let inner = content.strip_prefix(['[', '(']).map(str::trim_start);
@@ -55,7 +56,8 @@ fn begins_with_map(text: &str) -> bool {
 pub(super) fn read(text: &str, start: Start, names: Names<'_>) -> Result<Pairing, HistoryError> {
     let (range, outer_keys) = find_entries(text, start.offset, names)?;
     let mut parser = EntryParser { text: &text[..range.end], names, json: String::new(), notation: None };
-    let (mut pairing, mut first_error) = (Pairing::default(), None);
+    let mut pairing = Pairing::default();
+    let mut first_error = None;
     // The index, the offset and the place of each entry, as long as all operations have an index.
     let mut indexed: Option<Vec<(Option<u64>, usize, Place)>> = Some(Vec::new());
     let mut has_index = false;
@@ -131,7 +133,8 @@ fn split_single_map(text: &str, offset: usize) -> Option<Vec<(String, Range<usiz
             members.iter().map(|(key, value)| (to_name(key.get()).into(), locate(value.get()))).collect(),
         );
     }
-    let (mut reader, mut members) = (EdnReader::new(text, offset + 1), Vec::new());
+    let mut reader = EdnReader::new(text, offset + 1);
+    let mut members = Vec::new();
     while reader.peek().ok()?? != b'}' {
         let mut key = String::new();
         reader.convert(&mut key).and_then(|()| reader.peek()).ok()?;
@@ -161,7 +164,8 @@ impl EntryParser<'_> {
         mut visit: impl FnMut(usize, Place, &Entry<'_>) -> Result<(), HistoryError>,
     ) -> Result<Option<Place>, HistoryError> {
         let text = self.text;
-        let (mut reader, mut places) = (EdnReader::new(text, start), Places::new(text));
+        let mut reader = EdnReader::new(text, start);
+        let mut places = Places::new(text);
         // The bracket that closes the vector around the entries.
         let mut vector: Option<u8> = None;
         loop {

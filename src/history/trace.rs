@@ -137,7 +137,8 @@ impl Observer for OperationCollector {
         self.now = self.now.max(now);
         match *event {
             TraceEvent::Invoke(number, client, node, request, access) => {
-                let (body, invoked) = (request.body(), self.next_index());
+                let body = request.body();
+                let invoked = self.next_index();
                 let operation = Operation {
                     number,
                     client,

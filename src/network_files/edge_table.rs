@@ -39,7 +39,8 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
             "this is a matrix; write one link in each line, or name this file in `regions.round_trips`";
         return Err(Message::new(None, text));
     }
-    let (mut graph, mut column_names) = (Graph::default(), layout.column_names());
+    let mut graph = Graph::default();
+    let mut column_names = layout.column_names();
     graph.notes.extend(layout.titles.iter().map(|row| table.message(row, "`§` is skipped as a title")));
     if let Some(row) = table.rows.get(layout.titles.len()).filter(|row| row.cells == layout.headings)
         && (!layout.names_nodes || may_be_link(row, layout.node_columns, layout.data))
@@ -196,7 +197,9 @@ impl<'a> Layout<'a> {
         let mut candidates = (0..rows.len().min(MAX_PREAMBLE_ROWS)).filter_map(named).peekable();
         while let Some((index, node_columns)) = candidates.next() {
             if table.delimiter != ' ' || candidates.peek().is_none() {
-                let (titles, headings, data) = (&rows[..index], &rows[index].cells[..], &rows[index + 1..]);
+                let titles = &rows[..index];
+                let headings = &rows[index].cells[..];
+                let data = &rows[index + 1..];
                 return Layout { titles, headings, names_nodes: true, node_columns, data };
             }
         }
@@ -245,7 +248,8 @@ impl<'a> Layout<'a> {
 
     /// Returns whether the table has a row and a column for each node.
     fn is_matrix(&self) -> bool {
-        let (size, rows) = (self.data.len(), self.data);
+        let size = self.data.len();
+        let rows = self.data;
         if self.names_nodes || size < 2 {
             return false;
         }
@@ -279,7 +283,8 @@ fn count_rows_above_names(rows: &[Row]) -> usize {
     let has_latency =
         |row: &Row| row.dictionary.is_some() || row.cells.len() == 3 && is_quantity(row.cell(2));
     let is_above = |index: &usize| {
-        let (row, below) = (&rows[*index], &rows[index + 1..]);
+        let row = &rows[*index];
+        let below = &rows[index + 1..];
         let names_latency = row
             .cells
             .iter()

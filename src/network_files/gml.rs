@@ -50,10 +50,13 @@ pub(super) fn is_gml(text: &str) -> bool {
 }
 
 pub(super) fn read(text: &str) -> Result<Graph, Message> {
-    let (mut graph, mut lines, mut tokens) = (Graph::default(), LineCounter::new(text), tokens(text));
+    let mut graph = Graph::default();
+    let mut lines = LineCounter::new(text);
+    let mut tokens = tokens(text);
     // The keys of the open lists, each with its line.
     let mut open: Vec<(&str, usize)> = Vec::new();
-    let (mut attributes, mut has_graph) = (Attributes::new(), false);
+    let mut attributes = Attributes::new();
+    let mut has_graph = false;
     while let Some((offset, token)) = tokens.next() {
         let line = lines.line_at(offset);
         let key = match token {

@@ -69,7 +69,8 @@ pub(super) enum Content {
 
 /// Splits a heading such as `FromNodeId` or `rtt_ms` into words in lower case.
 fn words(heading: &str) -> Vec<String> {
-    let (mut text, mut follows_lower_case) = (String::new(), false);
+    let mut text = String::new();
+    let mut follows_lower_case = false;
     for c in heading.chars() {
         if c.is_uppercase() && follows_lower_case {
             text.push(' ');
@@ -136,7 +137,9 @@ pub(super) enum UnitWord {
 /// Returns the distinct units of time in a heading such as `latency_us` or `RTT (ms)`.
 /// A doubtful one is returned only if it is alone.
 pub(super) fn find_units(heading: &str) -> Vec<UnitWord> {
-    let (words, mut units, mut has_doubt) = (words(heading), Vec::new(), false);
+    let words = words(heading);
+    let mut units = Vec::new();
+    let mut has_doubt = false;
     for (index, word) in words.iter().enumerate() {
         let Some(unit) = Unit::from_word(word) else { continue };
         let previous = index.checked_sub(1).map(|previous| words[previous].as_str());

@@ -140,7 +140,8 @@ fn add_cell(graph: &mut Graph, ends: [&str; 2], cell: String) {
 
 /// Reads `{ "eu": { "us": 75 } }`. Plain values beside the rows, such as a date, are no part of the matrix.
 fn read_nested_objects(rows: &Map<String, Value>) -> Option<Graph> {
-    let (mut graph, mut time_count) = (Graph::default(), 0);
+    let mut graph = Graph::default();
+    let mut time_count = 0;
     for (from, row) in rows {
         for (to, value) in row.as_object().into_iter().flatten() {
             let cell = to_cell(value)?;

@@ -193,8 +193,9 @@ fn is_separator(c: char) -> bool {
 /// `1,234`.
 fn certain_decimal_sign(number: &str) -> Option<char> {
     let offset = number.rfind([',', '.'])?;
-    let (whole, sign, decimals) =
-        (&number[..offset], char::from(number.as_bytes()[offset]), &number[offset + 1..]);
+    let whole = &number[..offset];
+    let sign = char::from(number.as_bytes()[offset]);
+    let decimals = &number[offset + 1..];
     let may_mark_thousands = decimals.len() == 3
         && decimals.bytes().all(|byte| byte.is_ascii_digit())
         && !whole.starts_with('0')

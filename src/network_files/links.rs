@@ -116,7 +116,8 @@ fn number_nodes(graph: &Graph, count: NodeCount) -> Result<Numbering, Message> {
         }
         order.cold_sort_by_key(|index| numbers[*index]);
     }
-    let (mut ids, mut names) = (vec![NodeId(0); labels.len()], IndexSet::default());
+    let mut ids = vec![NodeId(0); labels.len()];
+    let mut names = IndexSet::default();
     for index in order {
         let mut name =
             numbers.as_ref().map_or_else(|| labels[index].to_owned(), |numbers| numbers[index].to_string());
@@ -181,7 +182,8 @@ fn read_latencies(
     };
     let has_units = unit.is_some() || graph.edges.iter().filter_map(|edge| edge.cell(column)).all(has_unit);
     let in_unit = if has_units { "" } else { " in ms" };
-    let (one_way, mut guess) = (format!("`§` is read as the one-way latency{in_unit}"), None);
+    let one_way = format!("`§` is read as the one-way latency{in_unit}");
+    let mut guess = None;
     if content == Content::RoundTrip {
         spans.iter_mut().flatten().for_each(|span| *span = Span::from_nanos(span.as_nanos() / 2));
         let text = format!("`§` is read as the round trip{in_unit}, so a message takes half of it");
@@ -202,7 +204,8 @@ fn merge_edges(
     notes: &mut Vec<Message>,
 ) -> Vec<([NodeId; 2], Option<Span>)> {
     let mut pairs: IndexMap<[NodeId; 2], ([NodeId; 2], Vec<Span>)> = IndexMap::default();
-    let (mut loop_lines, mut repeat_lines) = (Vec::new(), Vec::new());
+    let mut loop_lines = Vec::new();
+    let mut repeat_lines = Vec::new();
     for (edge, latency) in graph.edges.iter().zip(latencies) {
         let [a, b] = edge.ends.map(|index| ids[index]);
         if a == b {
@@ -264,7 +267,8 @@ fn describe_unreachable(links: &[([NodeId; 2], Option<Span>)], node_count: u32) 
         neighbours[b.index()].push(*a);
     }
     let start = links.first()?.0[0];
-    let (mut is_reached, mut pending) = (vec![false; neighbours.len()], vec![start]);
+    let mut is_reached = vec![false; neighbours.len()];
+    let mut pending = vec![start];
     while let Some(node) = pending.pop() {
         is_reached[node.index()] = true;
         pending.append(&mut neighbours[node.index()]);

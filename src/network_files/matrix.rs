@@ -32,14 +32,16 @@ impl Matrix {
         };
         let error = "there are no round trips; write a matrix with names in its first row and column, or lines such as eu,us,75";
         let column = find_column(&graph, &LatencyColumn::Detect)?.ok_or_else(|| Message::new(None, error))?;
-        let (mut places, mut times) = (IndexMap::default(), IndexMap::<_, Vec<Span>>::default());
+        let mut places = IndexMap::default();
+        let mut times = IndexMap::<_, Vec<Span>>::default();
         let mut notes = std::mem::take(&mut graph.notes);
         let labels = graph.labels();
         let names = labels.iter().map(|label| to_place_name(label));
         let indices: Vec<usize> =
             names.map(|name| places.insert_full(to_key(name), name.to_owned()).0).collect();
         let heading = &graph.columns[column];
-        let (is_one_way, unit) = (headings::is_one_way(heading), read_unit(heading)?);
+        let is_one_way = headings::is_one_way(heading);
+        let unit = read_unit(heading)?;
         let spans =
             parse_column(&graph, column, unit.unwrap_or(Unit::Ms)).map_err(|cell| cell.to_message())?;
         // The first edge between each two places.
@@ -86,7 +88,8 @@ impl Matrix {
     /// Returns the places that become regions if the scenario names none, and a note for each sum or average
     /// that is left out.
     pub(crate) fn choose_places(&self) -> Result<(Vec<&str>, Vec<Message>), Message> {
-        let (mut chosen, mut notes) = (Vec::new(), Vec::new());
+        let mut chosen = Vec::new();
+        let mut notes = Vec::new();
         for (index, name) in self.places().into_iter().enumerate() {
             if headings::is_summary(name) {
                 notes.push(
@@ -106,7 +109,8 @@ impl Matrix {
     /// Returns the index of a place. Case, spaces and punctuation do not matter.
     pub(crate) fn find(&self, place: &str) -> Result<usize, Message> {
         self.places.get_index_of(&to_key(to_place_name(place))).ok_or_else(|| {
-            let (places, text) = (self.places(), "there is no place `§`");
+            let places = self.places();
+            let text = "there is no place `§`";
             match nearest(place, &places) {
                 Some(similar) => {
                     Message::new(None, format!("{text}; did you mean `§`?")).quoting(place).quoting(similar)
@@ -171,7 +175,8 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
             "the matrix has no names; write those of the places above its columns",
         ));
     };
-    let (titles, heading) = (&rows[..start], &rows[start]);
+    let titles = &rows[..start];
+    let heading = &rows[start];
     let column_name = describe_times(&rows[..first])?;
     let data: Vec<&Row> = rows[start + 1..].iter().filter(|row| !is_unit_row(row) || is_data(row)).collect();
     let names = column_names(heading, &data);
@@ -195,8 +200,8 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
             .map(|column| Message::new(heading.line, "the column `§` has no times").quoting(names[*column])),
     );
     for (index, row) in data.iter().enumerate() {
-        let (from, cells) =
-            (if has_row_names { row.cell(0) } else { names[index] }, &row.cells[first_column..]);
+        let from = if has_row_names { row.cell(0) } else { names[index] };
+        let cells = &row.cells[first_column..];
         if cells.len() > names.len() || from.is_empty() {
             let text = "`§` does not fit the heading; a row has a name, and a time for each column. Put quotes around decimal commas";
             return Err(table.message(row, text));

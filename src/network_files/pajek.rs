@@ -16,8 +16,11 @@ fn split_words(line: &str) -> Vec<&str> {
 }
 
 pub(super) fn read(text: &str) -> Result<Graph, Message> {
-    let (mut graph, mut count, mut labels) = (Graph::default(), 0, IndexMap::default());
-    let (mut edges, mut is_in_edges) = (Vec::new(), false);
+    let mut graph = Graph::default();
+    let mut count = 0;
+    let mut labels = IndexMap::default();
+    let mut edges = Vec::new();
+    let mut is_in_edges = false;
     let attribute = |name: &str, value: &str| (name.to_owned(), value.to_owned());
     for (line, text) in (1..).zip(text.lines()) {
         let invalid = |template| Message::new(line, template).quoting(text);

@@ -58,7 +58,9 @@ pub(super) fn split(text: &str) -> Table {
     // Excel declares the delimiter in a first line such as `sep=;`.
     let declared = lines.first().and_then(|line| line.trim_matches('"').strip_prefix("sep=")?.chars().next());
     let declared = declared.filter(char::is_ascii).inspect(|_| lines[0] = "");
-    let (mut last_comment, mut has_rows, mut dictionaries) = ("", false, Vec::new());
+    let mut last_comment = "";
+    let mut has_rows = false;
+    let mut dictionaries = Vec::new();
     let mut has_size_line = text.starts_with("%%MatrixMarket");
     for (number, line) in (1..).zip(&mut lines) {
         if is_comment(line) {
@@ -165,9 +167,14 @@ fn parse_rows(text: &str, delimiter: char) -> Vec<Row> {
     // A quote that is never closed would swallow the rest of the file.
     let has_paired_quotes = text.matches('"').count().is_multiple_of(2);
     let mut parser = ReaderBuilder::new().delimiter(delimiter as u8).quoting(has_paired_quotes).build();
-    let (mut rows, mut lines, mut cells) = (Vec::new(), LineCounter::new(text), Vec::new());
+    let mut rows = Vec::new();
+    let mut lines = LineCounter::new(text);
+    let mut cells = Vec::new();
     // No cell is longer than the text, so the buffer never fills up.
-    let (mut buffer, mut length, mut offset, mut row_start) = (vec![0; text.len() + 1], 0, 0, 0);
+    let mut buffer = vec![0; text.len() + 1];
+    let mut length = 0;
+    let mut offset = 0;
+    let mut row_start = 0;
     loop {
         let (result, read, written) = parser.read_field(&text.as_bytes()[offset..], &mut buffer[length..]);
         (offset, length) = (offset + read, length + written);

@@ -42,8 +42,9 @@ struct Parser {
 }
 
 pub(super) fn read(text: &str) -> Result<Graph, Message> {
-    let (mut reader, mut lines, mut parser) =
-        (Reader::from_str(text), LineCounter::new(text), Parser::default());
+    let mut reader = Reader::from_str(text);
+    let mut lines = LineCounter::new(text);
+    let mut parser = Parser::default();
     reader.config_mut().expand_empty_elements = true;
     loop {
         let line = lines.line_at(reader.buffer_position() as usize);

@@ -192,7 +192,8 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     let peer_count = view.members.present_count().saturating_sub(1).max(1);
     let mut crosses = Vec::new();
-    let (mut suspected, mut down) = (Bars::default(), Bars::default());
+    let mut suspected = Bars::default();
+    let mut down = Bars::default();
     let mut removed: [Bars; 3] = Default::default();
     for (row, node) in (0..).zip(&rows) {
         let top = row * ROW_HEIGHT;
@@ -218,7 +219,8 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
         }
         outages.iter().for_each(|outage| down.add(view, outage, top + ROW_HEIGHT - 3));
     }
-    let (suspected, down) = (suspected.path(ROW_HEIGHT - 4), down.path(3));
+    let suspected = suspected.path(ROW_HEIGHT - 4);
+    let down = down.path(3);
     let removed = removed.map(|bars| bars.path(ROW_HEIGHT - 4));
     let mut paths = vec![("suspected", suspected.as_str()), ("down", down.as_str())];
     paths.extend(REMOVED_CLASSES.into_iter().zip(removed.iter().map(String::as_str)));

@@ -62,13 +62,15 @@ fn named_groups(view: &RunView<'_>) -> Vec<(String, Vec<NodeId>)> {
 /// Counts over time how many copies of values each group of nodes has, and should have.
 /// A value counts only after its grace period.
 fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
-    let (mut groups, mut group_of) = (Vec::new(), vec![None; view.members.id_count() as usize]);
+    let mut groups = Vec::new();
+    let mut group_of = vec![None; view.members.id_count() as usize];
     for (name, nodes) in named_groups(view) {
         nodes.iter().for_each(|node| group_of[node.index()] = Some(groups.len()));
         groups.push(GroupCurve { name, node_count: 0, actual: Vec::new(), expected: Vec::new() });
     }
     group_of.iter().flatten().for_each(|group| groups[*group].node_count += 1);
-    let (values, grace_period) = (&view.spread.values, view.spread.patience);
+    let values = &view.spread.values;
+    let grace_period = view.spread.patience;
     let acknowledged = values.iter().map(|value| value.acknowledged.filter(|_| !value.is_forgiven));
     let due_from: Vec<Option<Time>> = acknowledged.map(|time| Some(time? + grace_period)).collect();
     for time in due_from.iter().flatten() {
@@ -113,7 +115,8 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
     let time_at = |point: u64| {
         Time::from_nanos(from + (u128::from(length) * u128::from(point) / u128::from(CURVE_POINTS)) as u64)
     };
-    let (mut curves, mut min_share) = (vec![Vec::new(); groups.len()], 1.0);
+    let mut curves = vec![Vec::new(); groups.len()];
+    let mut min_share = 1.0;
     for (curve, group) in curves.iter_mut().zip(&groups) {
         for time in (0..=CURVE_POINTS).map(time_at) {
             let expected = at_instant(&group.expected, time);
@@ -144,7 +147,8 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
     if groups.len() > 1 {
         for (index, group) in groups.iter().enumerate().take(CLASSES.len() - 1) {
             // At the right edge the curves are usually complete, so there is room below them.
-            let (baseline, class) = (top + 30 + 14 * index as u32, format!("strong {}", CLASSES[index]));
+            let baseline = top + 30 + 14 * index as u32;
+            let class = format!("strong {}", CLASSES[index]);
             drawing.text(WIDTH - 40, baseline, Anchor::End, &class, &group.name);
         }
     }

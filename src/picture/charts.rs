@@ -138,7 +138,8 @@ pub(super) fn heat_map(
     // Shares are shaded by their distance from 100 %, on a logarithmic scale.
     let is_share = matches!(column.unit, Unit::Share | Unit::Within);
     let badness = |value: f64| if is_share { (1.0 - value).max(1e-4) } else { value };
-    let (mut median_badness, mut extremes) = (Vec::new(), Vec::new());
+    let mut median_badness = Vec::new();
+    let mut extremes = Vec::new();
     for cell in cells.iter().flatten() {
         median_badness.push(badness(cell.quantiles.p50));
         extremes.extend(cell.extremes());
@@ -235,7 +236,8 @@ impl CostPoint {
 fn pareto_front(points: &[(f64, f64)]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..points.len()).filter(|index| points[*index].1.is_finite()).collect();
     order.cold_sort_by(|a, b| {
-        let (a, b) = (&points[*a], &points[*b]);
+        let a = &points[*a];
+        let b = &points[*b];
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
     });
     let mut best_latency = f64::INFINITY;
@@ -256,13 +258,15 @@ pub(super) fn cost_chart(
     limit: Option<Span>,
 ) -> Drawing {
     const COST_HEIGHT: u32 = 300;
-    let (mut times, mut costs) = (Vec::new(), Vec::new());
+    let mut times = Vec::new();
+    let mut costs = Vec::new();
     for CostPoint { cost, latency, .. } in points {
         times.extend(latency.extremes());
         costs.extend(cost.interval.unwrap_or([cost.quantiles.p50; 2]));
     }
     times.extend(limit.map(|limit| limit.as_nanos() as f64));
-    let (x_scale, y_scale) = (Scale::around(costs.into_iter()), choose_scale(latency_column, &times));
+    let x_scale = Scale::around(costs.into_iter());
+    let y_scale = choose_scale(latency_column, &times);
     let y = |value: f64| {
         if value.is_finite() { COST_HEIGHT - 8 - y_scale.position(value, COST_HEIGHT - 40) } else { 8 }
     };
@@ -278,7 +282,8 @@ pub(super) fn cost_chart(
     let marks: Vec<(f64, f64)> = points.iter().map(CostPoint::mark).collect();
     let positions: Vec<(u32, u32)> = marks.iter().map(|(cost, worst)| (x(*cost), y(*worst))).collect();
     let front = pareto_front(&marks);
-    let (mut whiskers, mut error_bars) = (String::new(), String::new());
+    let mut whiskers = String::new();
+    let mut error_bars = String::new();
     for (CostPoint { cost, latency, .. }, (mark_x, mark_y)) in points.iter().zip(&positions) {
         let median_y = y(latency.quantiles.p50);
         _ = write!(whiskers, "M{mark_x} {median_y}V{mark_y}");
@@ -331,7 +336,8 @@ pub(super) fn rate_chart(rates: &[(String, Rate)]) -> Drawing {
     let marks = scale.ticks().into_iter().map(|percent| (x(percent / 100.0), format!("{percent} %")));
     draw_x_grid(&mut drawing, height, marks.collect());
     for (index, (name, rate)) in rates.iter().enumerate() {
-        let (top, y) = (ROW_HEIGHT * index as u32, MARK_Y);
+        let top = ROW_HEIGHT * index as u32;
+        let y = MARK_Y;
         drawing.text(0, top + 11, Anchor::Start, "", &shorten_label(name));
         let class = if rate.estimate > 0.0 { "worst" } else { "before" };
         drawing.paths(top, ROW_HEIGHT, &[(class, &format!("M{} {y}H{}", x(rate.low), x(rate.high)))]);

@@ -51,7 +51,8 @@ fn charts(content: &ComparisonPage<'_>) -> Vec<Chart> {
 
 /// Returns the chart of the figure with this column index: two rows for each point, before and after.
 fn figure_chart(content: &ComparisonPage<'_>, index: usize) -> Option<Chart> {
-    let ([before, after], column) = (content.names, &content.columns[index]);
+    let [before, after] = content.names;
+    let column = &content.columns[index];
     let changes: Vec<_> = content.comparison.changes.iter().filter(|change| change.column == index).collect();
     let title = match changes.as_slice() {
         [] => return None,
@@ -83,7 +84,8 @@ fn describe_pairs(comparison: &Comparison, change: &Change) -> String {
 /// Returns the page as HTML.
 pub fn page(content: &ComparisonPage<'_>) -> String {
     let [before, after] = content.names;
-    let (verdict, class) = (content.word, if content.is_worse { "fail" } else { "pass" });
+    let verdict = content.word;
+    let class = if content.is_worse { "fail" } else { "pass" };
     let class = if verdict == "UNKNOWN" { "unknown" } else { class };
     let (_, figures_text) = content.text.split_once("\n\n").unwrap_or_default();
     let badge = format!("<span class=\"verdict {class}\">{verdict}</span> ");
@@ -102,7 +104,8 @@ pub fn drawing(content: &ComparisonPage<'_>) -> Drawing {
 }
 
 fn describe_conditions(content: &ComparisonPage<'_>) -> String {
-    let ([before, after], pairs) = (content.names, format_count(content.comparison.pairs, "pair"));
+    let [before, after] = content.names;
+    let pairs = format_count(content.comparison.pairs, "pair");
     format!("{pairs} of runs with the same seed. Grey: {before}; blue: {after}.")
 }
 

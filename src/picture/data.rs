@@ -151,7 +151,8 @@ pub(super) fn page_data(
     opening: &Opening<'_>,
     report: Option<ReportData<'_>>,
 ) -> Vec<(&'static str, String)> {
-    let (run, periods) = (&*thinned.run, &thinned.periods);
+    let run = &*thinned.run;
+    let periods = &thinned.periods;
     let unit = TimeUnit::for_run(run);
     let Network { links, shape } = Network::in_use(view, subject, about.topology, about.topology_seed);
     let focus = opening.time().unwrap_or(view.stretch.until);

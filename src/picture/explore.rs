@@ -57,7 +57,8 @@ fn sentence(results: &ExploreResults) -> String {
             "None of the {runs} runs that were tried fails, with up to {max_deviations} faults each. The report lists what was left out."
         );
     };
-    let (failures, runs) = (format_thousands(level.failing(Class::Broken)), format_thousands(level.runs));
+    let failures = format_thousands(level.failing(Class::Broken));
+    let runs = format_thousands(level.runs);
     match deviations {
         0 => "The run fails even if nothing goes wrong.".to_owned(),
         1 => format!("A single fault is enough: {failures} of {runs} make the run fail."),

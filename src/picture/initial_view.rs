@@ -61,7 +61,9 @@ impl InitialView {
         moments: &[Moment],
         unit: TimeUnit,
     ) -> InitialView {
-        let (is_full_run, value, failure) = (view.shows_full_run(), opening.value, opening.wanted_failure());
+        let is_full_run = view.shows_full_run();
+        let value = opening.value;
+        let failure = opening.wanted_failure();
         let is_crowded = subject == Subject::Requests && view.run.operations.len() > MAX_REQUESTS_IN_VIEW;
         // A check may cite a request long after it, and the evidence would then be a sliver.
         let is_early = |failure: &Failure| {

@@ -134,7 +134,8 @@ fn topology_links(members: &Members, topology: Option<Topology>, seed: Option<u6
     let count = members.id_count();
     let is_drawn = |topology: &Topology| *topology != Topology::Total && count <= MAX_LINKED_NODES;
     let Some(topology) = topology.filter(is_drawn) else { return Vec::new() };
-    let (neighbours, mut links) = (topology.all_neighbours_with_seed(count, seed), Vec::new());
+    let neighbours = topology.all_neighbours_with_seed(count, seed);
+    let mut links = Vec::new();
     for node in members.iter() {
         // A link that both ends list is taken from the lower one.
         let is_new = |peer: &NodeId| *peer > node || !neighbours[peer.index()].contains(&node);
@@ -146,7 +147,8 @@ fn topology_links(members: &Members, topology: Option<Topology>, seed: Option<u6
 
 /// Returns the nodes in depth-first order of their links, so that neighbours tend to be adjacent.
 pub(super) fn sorted_by_links(members: &Members, links: &[(NodeId, NodeId)]) -> Vec<NodeId> {
-    let (mut sorted, mut is_visited) = (Vec::new(), vec![false; members.id_count() as usize]);
+    let mut sorted = Vec::new();
+    let mut is_visited = vec![false; members.id_count() as usize];
     let mut stack: Vec<NodeId> = members.iter().collect();
     stack.reverse();
     while let Some(node) = stack.pop() {
@@ -176,7 +178,8 @@ fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
     let count = view.members.id_count();
     // Each row is `growth` times as long as the row above it.
     let rows = |mut length: u32, growth: u32| {
-        let (mut rows, mut start) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut start = 0;
         while start < count {
             rows.push((start..count.min(start + length)).collect());
             (start, length) = (start + length, length * growth);

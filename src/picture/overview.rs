@@ -23,7 +23,8 @@ const CHAR_WIDTH: u32 = 80;
 /// Draws the overview of a run.
 pub fn overview(view: &RunView<'_>) -> Drawing {
     let mut drawing = Drawing::default();
-    let (mut panels, mut bottom) = (Vec::new(), FAULT_NAMES_HEIGHT);
+    let mut panels = Vec::new();
+    let mut bottom = FAULT_NAMES_HEIGHT;
     for (is_needed, height, draw) in [
         (view.spread.is_any(), COMPLETENESS_HEIGHT, draw_completeness as DrawPanel),
         (view.run.operations.iter().any(|op| op.outcome != Outcome::Ok), MARKS_HEIGHT, draw_operations),
@@ -79,7 +80,8 @@ pub(super) fn draw_faults(drawing: &mut Drawing, view: &RunView<'_>, height: u32
         if !view.stretch.overlaps(*from, until) {
             continue;
         }
-        let (x, end) = (view.stretch.x(*from), view.stretch.x(until));
+        let x = view.stretch.x(*from);
+        let end = view.stretch.x(until);
         let title = format!("{}, {from} to {until}", descriptions::fault(*index, fault));
         let class = if is_link_fault(fault) { "fault" } else { "host" };
         drawing.band([x, end], 0, height, class, &title);
@@ -116,7 +118,9 @@ fn is_link_fault(fault: &Fault) -> bool {
 
 /// Draws marks for operations without the outcome `ok`, and for reads that lacked a value.
 fn draw_operations(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
-    let (mut fail, mut info, mut stale) = (Marks::default(), Marks::default(), Marks::default());
+    let mut fail = Marks::default();
+    let mut info = Marks::default();
+    let mut stale = Marks::default();
     for operation in view.run.operations.iter().filter(|op| view.stretch.contains(op.asked)) {
         let x = view.stretch.x(operation.asked);
         match operation.outcome {

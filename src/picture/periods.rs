@@ -129,7 +129,8 @@ fn lifecycle_periods(
     ends: &[Lifecycle],
     leaves: &[(Time, NodeId)],
 ) -> Vec<Period> {
-    let (mut periods, mut began_at) = (Vec::new(), IndexMap::default());
+    let mut periods = Vec::new();
+    let mut began_at = IndexMap::default();
     for &(time, node, event) in &view.run.lives {
         if begins.contains(&event) {
             began_at.entry(node).or_insert(time);

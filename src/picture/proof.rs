@@ -63,7 +63,8 @@ fn add_paragraph(drawing: &mut Drawing, class: &str, text: &str) {
 
 /// Draws the background of an operation's row, which a reader of a page can click.
 fn draw_row(drawing: &mut Drawing, top: u32, height: u32, class: &str, operation: &CitedOperation) {
-    let (at, tooltip) = (operation.completed.unwrap_or(operation.invoked), describe_outcome(operation));
+    let at = operation.completed.unwrap_or(operation.invoked);
+    let tooltip = describe_outcome(operation);
     drawing.timed_row(top, height, class, at, Some(operation.index), &tooltip);
 }
 

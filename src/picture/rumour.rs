@@ -42,7 +42,8 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     let path = |share_of: fn(&Round) -> f64| {
         polyline((0..).zip(rounds).map(|(round, state)| (x(round), y(share_of(state)))))
     };
-    let (informed, all_informed) = (path(|state| state.share_informed), path(|state| 1.0 - state.p_not_all));
+    let informed = path(|state| state.share_informed);
+    let all_informed = path(|state| 1.0 - state.p_not_all);
     drawing.paths(top, HEIGHT, &[("worst", &all_informed), ("median", &informed)]);
     if let Some(middle) = rounds.get(rounds.len() / 2) {
         let label_x = x(rounds.len() as u32 / 2) + 80;
@@ -92,7 +93,9 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
         drawing_with_title(title, "The lowest fanout that is enough, for each number of nodes.");
     drawing.text(0, drawing.height() + 18, Anchor::Start, "title quiet", "fanout (logarithmic)");
     let top = drawing.height() + 6;
-    let (mut min_nodes, mut max_nodes, mut max_fanout) = (f64::MAX, 2.0_f64, None);
+    let mut min_nodes = f64::MAX;
+    let mut max_nodes = 2.0_f64;
+    let mut max_fanout = None;
     for curve in curves {
         for &(nodes, fanout) in &curve.fanouts {
             (min_nodes, max_nodes) = (min_nodes.min(nodes as f64), max_nodes.max(nodes as f64));
@@ -104,7 +107,8 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
         }
     }
     let y_max = 2.0 * max_fanout.unwrap_or(1) as f64;
-    let (y_scale, x_scale) = (Scale::log(1.0, y_max), Scale::log(min_nodes, max_nodes));
+    let y_scale = Scale::log(1.0, y_max);
+    let x_scale = Scale::log(min_nodes, max_nodes);
     let x = |nodes: u64| LEFT + x_scale.position(nodes as f64, RIGHT - LEFT - 2_300);
     let y = |fanout: u64| HEIGHT - 6 - y_scale.position(fanout as f64, HEIGHT - 20);
     let fanouts: Vec<_> =
@@ -113,7 +117,8 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
     draw_grid(&mut drawing, top, &fanouts, &sizes);
     let mut names = Vec::new();
     for (curve, class) in curves.iter().zip(CLASSES) {
-        let (mut points, mut is_clipped) = (Vec::new(), false);
+        let mut points = Vec::new();
+        let mut is_clipped = false;
         for &(nodes, fanout) in &curve.fanouts {
             match fanout {
                 Some(fanout) if fanout as f64 <= y_max => points.push((x(nodes), y(fanout))),

@@ -470,7 +470,8 @@ fn add_slow_values(body: &mut String, view: &RunView<'_>, slowest: &[(usize, &Va
          <table>\n<thead><tr><th>value</th><th class=\"number\">time to all nodes</th><th class=\"number\">requested at</th></tr></thead>\n"
     );
     for (index, value) in slowest.iter().take(10) {
-        let (label, invoked_at) = (&view.run.values[*index], value.asked.unwrap_or_default());
+        let label = &view.run.values[*index];
+        let invoked_at = value.asked.unwrap_or_default();
         let time = value.to_all.map_or("never".to_owned(), |span| format_duration(span.as_nanos() as f64));
         _ = writeln!(
             body,

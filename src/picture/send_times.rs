@@ -63,9 +63,12 @@ fn non_message_inputs(run: &Recording, unit: TimeUnit) -> Vec<(u64, NodeId)> {
 /// The second list has the latencies of the messages whose sending time matches no input.
 fn encode(run: &Recording, inputs: &[(u64, NodeId)], unit: TimeUnit) -> (Vec<u64>, Vec<u64>) {
     let mut inputs = inputs.iter().peekable();
-    let (mut handled, mut inputs_back, mut latencies) = (InputTimes::default(), Vec::new(), Vec::new());
+    let mut handled = InputTimes::default();
+    let mut inputs_back = Vec::new();
+    let mut latencies = Vec::new();
     for message in &run.messages {
-        let (now, sent) = (unit.time(message.at), unit.time(message.passage.sent.min(message.at)));
+        let now = unit.time(message.at);
+        let sent = unit.time(message.passage.sent.min(message.at));
         while let Some((time, node)) = inputs.next_if(|(time, _)| *time <= now) {
             handled.record(*node, *time);
         }
@@ -102,13 +105,15 @@ mod tests {
         let scenario = read(of::<Gossip>(), "storm", STORM).unwrap();
         let mut recorder = Recorder::new(Window::ALL);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
-        let (run, unit) = (recorder.finish(), TimeUnit::MICROSECOND);
+        let run = recorder.finish();
+        let unit = TimeUnit::MICROSECOND;
         let inputs = non_message_inputs(&run, unit);
         let (inputs_back, latencies) = encode(&run, &inputs, unit);
         assert!(run.messages.len() > 1_000 && latencies.len() < 50, "{latencies:?}");
         // The same steps as in the page's script.
-        let (mut handled, mut inputs, mut latencies) =
-            (InputTimes::default(), inputs.into_iter().peekable(), latencies.into_iter());
+        let mut handled = InputTimes::default();
+        let mut inputs = inputs.into_iter().peekable();
+        let mut latencies = latencies.into_iter();
         for (message, count) in run.messages.iter().zip(inputs_back) {
             let now = unit.time(message.at);
             while let Some((time, node)) = inputs.next_if(|(time, _)| *time <= now) {

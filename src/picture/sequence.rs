@@ -61,7 +61,8 @@ pub(super) fn draw_sequence(selection: &Selection) -> Drawing {
     for (node, name) in lanes.iter().zip(names) {
         drawing.text(x(*node), 12, Anchor::Middle, "strong", name);
     }
-    let (mut parts, mut top) = (Parts::default(), 0);
+    let mut parts = Parts::default();
+    let mut top = 0;
     for row in rows {
         let height = parts.add_row(row, top, &x);
         for (node, _) in lanes.iter().zip(&row.states).filter(|(_, state)| **state != LaneState::Down) {
@@ -92,8 +93,8 @@ impl Parts {
         let lines = wrap_row(&text, MAX_LINE_CHARS, MAX_ROW_LINES);
         let text_height = LINE_HEIGHT * lines.len() as u32 + 4;
         let below = top + text_height + SHAPE_HEIGHT / 2 - 2;
-        let (mut class, mut height) =
-            (if row.is_offending || row.is_fatal_line { "bad" } else { "" }, text_height + SHAPE_HEIGHT);
+        let mut class = if row.is_offending || row.is_fatal_line { "bad" } else { "" };
+        let mut height = text_height + SHAPE_HEIGHT;
         let (text_x, anchor) = match &row.shape {
             Shape::Fault => {
                 (class, height) = ("bad", text_height);
@@ -124,9 +125,11 @@ impl Parts {
                 place
             }
             Shape::Arrows(arrows) => {
-                let (mut left, mut right) = (WIDTH, 0);
+                let mut left = WIDTH;
+                let mut right = 0;
                 for arrow in arrows {
-                    let (from, to) = (x(arrow.src), x(arrow.dst));
+                    let from = x(arrow.src);
+                    let to = x(arrow.dst);
                     (left, right) = (left.min(from).min(to), right.max(from).max(to));
                     self.add_arrow([from, to], below, arrow.is_dropped);
                 }

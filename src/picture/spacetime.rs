@@ -63,7 +63,8 @@ impl Lanes {
 
 /// Draws the messages between nodes, and the times at which nodes were down, paused or lacked values.
 pub fn spacetime(view: &RunView<'_>) -> Drawing {
-    let (mut drawing, lanes) = (Drawing::default(), Lanes::new(view));
+    let mut drawing = Drawing::default();
+    let lanes = Lanes::new(view);
     let height = lanes.height();
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
@@ -89,10 +90,12 @@ fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String 
         let left = view.stretch.x(period.from);
         bars_by_row[row as usize].push((left, view.stretch.x(period.until).max(left + 10)));
     }
-    let (mut path, height) = (String::new(), lanes.height());
+    let mut path = String::new();
+    let height = lanes.height();
     for (row, mut bars) in (0..).zip(bars_by_row) {
         bars.cold_sort();
-        let (top, bottom) = (height * row / row_count, height * (row + 1) / row_count);
+        let top = height * row / row_count;
+        let bottom = height * (row + 1) / row_count;
         let mut bars = bars.into_iter().peekable();
         while let Some((left, mut right)) = bars.next() {
             // Merge bars that touch.
@@ -132,8 +135,10 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
     let [mut solid, mut faint, mut lost, mut cut, mut undelivered] = [const { String::new() }; 5];
     let x = |time| view.stretch.x(time);
     for Message { passage: envelope, at: time, kind, dropped } in messages {
-        let (src_y, dst_y) = (lanes.node_y(envelope.src), lanes.node_y(envelope.dst));
-        let (sent_x, arrival_x) = (x(envelope.sent), x(*time));
+        let src_y = lanes.node_y(envelope.src);
+        let dst_y = lanes.node_y(envelope.dst);
+        let sent_x = x(envelope.sent);
+        let arrival_x = x(*time);
         let line = format!("M{sent_x} {src_y}L{arrival_x} {dst_y}");
         let path = if value_kinds.contains(kind) || value_kinds.is_empty() { &mut solid } else { &mut faint };
         match dropped {
@@ -151,7 +156,8 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
             }
         }
     }
-    let (mut arrived, mut repaired) = (String::new(), String::new());
+    let mut arrived = String::new();
+    let mut repaired = String::new();
     for update in arrivals.filter(|update| view.stretch.contains(update.at)) {
         let mark = if update.how == UpdateKind::Repair { &mut repaired } else { &mut arrived };
         _ = write!(mark, "M{} {}h0", x(update.at), lanes.node_y(update.node));
@@ -181,7 +187,8 @@ fn partition_lines(view: &RunView<'_>, lanes: &Lanes) -> String {
         let until = view.fault_end(fault);
         let groups = partition_groups(fault, view.members);
         let Some(groups) = groups.filter(|_| view.stretch.overlaps(fault.from, until)) else { continue };
-        let (left, right) = (view.stretch.x(fault.from), view.stretch.x(until));
+        let left = view.stretch.x(fault.from);
+        let right = view.stretch.x(until);
         let is_split = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
         let borders: Vec<usize> =
             (1..lanes.order.len()).filter(|lane| is_split(&lanes.order[lane - 1..=*lane])).collect();

@@ -95,7 +95,8 @@ pub(super) fn polyline(points: impl Iterator<Item = (u32, u32)>) -> String {
 }
 
 fn sign_markup(x: u32, y: u32, class: &str, sign: &str, tooltip: &str) -> String {
-    let (x, y) = (PercentOfWidth(x), y + 4);
+    let x = PercentOfWidth(x);
+    let y = y + 4;
     format!(
         "<text x=\"{x}\" y=\"{y}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{tooltip}</text>\n"
     )
@@ -154,7 +155,8 @@ impl Drawing {
     /// If texts overlap, the CSS class decides which one stays: "large", "title" and "strong" have priority,
     /// and "quiet" has the least. A text of the class "name" labels a dot, and may move up or down.
     pub fn text(&mut self, x: u32, baseline: u32, anchor: Anchor, class: &str, text: &str) {
-        let (class, text) = (class.to_owned(), text.to_owned());
+        let class = class.to_owned();
+        let text = text.to_owned();
         self.elements.push(SvgElement::Text(Label { x, baseline, anchor, class, text }));
         self.extend_to(baseline + 4);
     }
@@ -192,7 +194,8 @@ impl Drawing {
     /// Draws a rectangle with a tooltip.
     pub fn band(&mut self, [from, until]: [u32; 2], top: u32, height: u32, class: &str, tooltip: &str) {
         const MIN_WIDTH: u32 = WIDTH / 2_000;
-        let (x, width) = (PercentOfWidth(from), PercentOfWidth(until.saturating_sub(from).max(MIN_WIDTH)));
+        let x = PercentOfWidth(from);
+        let width = PercentOfWidth(until.saturating_sub(from).max(MIN_WIDTH));
         let svg = self.markup();
         _ = write!(
             svg,
@@ -216,7 +219,8 @@ impl Drawing {
         operation: Option<usize>,
         tooltip: &str,
     ) {
-        let (at, tooltip) = (at.as_nanos(), escaped(tooltip));
+        let at = at.as_nanos();
+        let tooltip = escaped(tooltip);
         let operation = operation.map(|index| format!(" data-operation=\"{index}\"")).unwrap_or_default();
         _ = writeln!(
             self.markup(),
@@ -227,7 +231,9 @@ impl Drawing {
 
     /// Draws a rectangle with a tooltip and an opacity from 0 to 100 %.
     pub fn cell(&mut self, [from, until]: [u32; 2], top: u32, height: u32, opacity: u32, tooltip: &str) {
-        let (x, width, tooltip) = (PercentOfWidth(from), PercentOfWidth(until - from), escaped(tooltip));
+        let x = PercentOfWidth(from);
+        let width = PercentOfWidth(until - from);
+        let tooltip = escaped(tooltip);
         _ = writeln!(
             self.markup(),
             "<rect x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" class=\"cell\" fill-opacity=\"{}\">\
@@ -239,7 +245,9 @@ impl Drawing {
 
     /// Draws a dot with a tooltip. `attrs` is added to the attributes of its element.
     pub fn dot(&mut self, x: u32, y: u32, class: &str, tooltip: &str, attrs: &str) {
-        let (left, tooltip, class) = (PercentOfWidth(x), escaped(tooltip), class_attribute(class));
+        let left = PercentOfWidth(x);
+        let tooltip = escaped(tooltip);
+        let class = class_attribute(class);
         let markup = format!(
             "<circle cx=\"{left}\" cy=\"{y}\" r=\"4\"{class}{attrs}><title>{tooltip}</title></circle>\n"
         );
@@ -285,10 +293,12 @@ impl Drawing {
     /// Their labels are placed for a file that is `file_width` pixels wide.
     pub(super) fn append_columns(&mut self, columns: &[Drawing], file_width: u32) {
         const GAP: u32 = 400;
-        let (top, pitch) = (self.height, (WIDTH + GAP) / columns.len().max(1) as u32);
+        let top = self.height;
+        let pitch = (WIDTH + GAP) / columns.len().max(1) as u32;
         let pixels = file_width.saturating_sub(2 * MARGIN) * (pitch - GAP) / WIDTH;
         for (index, Drawing { elements, height }) in (0..).zip(columns) {
-            let (x, width) = (PercentOfWidth(index * pitch), PercentOfWidth(pitch - GAP));
+            let x = PercentOfWidth(index * pitch);
+            let width = PercentOfWidth(pitch - GAP);
             let markup = fit::to_markup(elements, Some(pixels), *height);
             _ = writeln!(
                 self.markup(),
@@ -300,7 +310,8 @@ impl Drawing {
 
     /// Returns the drawing as an element for an HTML page that includes [`STYLE`].
     pub fn inline(&self, title: &str) -> String {
-        let (height, title) = (self.height, escaped(title));
+        let height = self.height;
+        let title = escaped(title);
         let markup = fit::to_markup(&self.elements, None, height);
         format!(
             "<svg class=\"drawing\" width=\"100%\" height=\"{height}\" role=\"img\" aria-label=\"{title}\">\n{markup}</svg>\n"
@@ -309,8 +320,10 @@ impl Drawing {
 
     /// Returns the drawing as an SVG file with this width in pixels.
     pub fn file(&self, width: u32, title: &str) -> String {
-        let (inner_width, height) = (width.saturating_sub(2 * MARGIN).max(1), self.height);
-        let (title, outer_height) = (escaped(title), height + 2 * MARGIN);
+        let inner_width = width.saturating_sub(2 * MARGIN).max(1);
+        let height = self.height;
+        let title = escaped(title);
+        let outer_height = height + 2 * MARGIN;
         let markup = fit::to_markup(&self.elements, Some(inner_width), height);
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\" width=\"{width}\" height=\"{outer_height}\" \

@@ -50,8 +50,8 @@ pub fn page(findings: &Findings<'_>) -> String {
     if let [_, others @ ..] = charts.as_slice()
         && !others.is_empty()
     {
-        let (count, sections) =
-            (format_count(others.len() as u64, "more chart"), others.iter().map(section_html));
+        let count = format_count(others.len() as u64, "more chart");
+        let sections = others.iter().map(section_html);
         _ = writeln!(
             body,
             "<details id=\"charts\"><summary>{count}</summary>\n{}</details>",
@@ -185,7 +185,8 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
     for (index, column) in survey.all_columns().enumerate() {
         let mut values = survey.points.iter().flat_map(|row| &row.values[index]);
         let Some(first) = values.next() else { continue };
-        let (is_in_table, varies) = (index < survey.columns.len(), values.any(|value| value != first));
+        let is_in_table = index < survey.columns.len();
+        let varies = values.any(|value| value != first);
         if varies && (is_in_table || selection == Selection::All) {
             charts.extend(heat_map_chart(findings, column, index));
             charts.push(seeds_chart(findings, column, index));
@@ -207,8 +208,8 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
     let best = if has_one_environment { findings.best(&environment) } else { None };
     let find_column =
         |name| findings.survey.all_columns().enumerate().find(|(_, column)| column.name == name);
-    let ((cost_index, cost_column), (latency_index, latency_column)) =
-        (find_column(COST)?, find_column(LATENCY)?);
+    let (cost_index, cost_column) = find_column(COST)?;
+    let (latency_index, latency_column) = find_column(LATENCY)?;
     let mut choices = Vec::new();
     for (index, (point, row)) in findings.points.iter().zip(&findings.survey.points).enumerate() {
         let values = |column: &Column, index: usize| {
@@ -241,7 +242,8 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
 /// Returns a chart of a figure's values in all runs: a line chart if the sweep varies one numeric setting,
 /// otherwise a row for each point.
 fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart {
-    let (rows, title) = (&findings.survey.points, figure_title(column));
+    let rows = &findings.survey.points;
+    let title = figure_title(column);
     if let [axis] = findings.manifest.vary.as_slice()
         && axis.values.len() > 2
         && axis.values.iter().all(|value| parse_number(value).is_some())
@@ -326,7 +328,9 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
             let settings = findings.points[kind.point].short_label();
             if settings.is_empty() { seed } else { format!("{seed}, {settings}") }
         });
-        let (count, fingerprint, replay) = (kind.count, escaped(fingerprint), escaped(&replay));
+        let count = kind.count;
+        let fingerprint = escaped(fingerprint);
+        let replay = escaped(&replay);
         _ = writeln!(
             body,
             "<tr><td class=\"number\">{count}</td><td>{fingerprint}</td><td><code>{replay}</code></td></tr>"

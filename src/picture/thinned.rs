@@ -27,7 +27,8 @@ pub(super) struct ThinnedRun<'a> {
 ///
 /// Messages that carry values or lie in the selected time range are always kept.
 pub(super) fn thin_run<'a>(view: &RunView<'a>, cursor: Option<Time>, max_events: usize) -> ThinnedRun<'a> {
-    let (run, periods) = (view.run, all_periods(view));
+    let run = view.run;
+    let periods = all_periods(view);
     if run.messages.len() + run.firings.len() <= max_events {
         return ThinnedRun { run: Cow::Borrowed(run), periods };
     }
@@ -64,7 +65,8 @@ fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period
 /// Returns a copy of the recording with only the messages and timers in `windows`, plus the messages that
 /// have values or stored bodies.
 fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
-    let (mut is_kept, mut firings) = (vec![false; run.messages.len()], Vec::new());
+    let mut is_kept = vec![false; run.messages.len()];
+    let mut firings = Vec::new();
     for window in windows {
         let (messages, timers) = indices_in(run, window);
         is_kept[messages].fill(true);
@@ -75,7 +77,8 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
     // Bodies are stored for a contiguous range of messages, so that whole range is kept.
     let Texts { first, count, .. } = run.bodies;
     is_kept[first..first + count].fill(true);
-    let (mut messages, mut new_index) = (Vec::new(), vec![0; is_kept.len()]);
+    let mut messages = Vec::new();
+    let mut new_index = vec![0; is_kept.len()];
     for (old_index, _) in is_kept.iter().enumerate().filter(|(_, is_kept)| **is_kept) {
         new_index[old_index] = messages.len() as u32;
         messages.push(run.messages[old_index]);
@@ -210,7 +213,8 @@ mod tests {
         let scenario = read(of::<Gossip>(), "a scenario", text).unwrap();
         let mut recorder = Recorder::new(Window::NONE);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
-        let (mut run, members) = (recorder.finish(), scenario.members());
+        let mut run = recorder.finish();
+        let members = scenario.members();
         run.unsent.extend(0..run.messages.len() as u32);
         let view = RunView {
             run: &run,
@@ -222,11 +226,13 @@ mod tests {
         assert!(matches!(thin_run(&view, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));
         let reduced = thin_run(&view, None, 300).run;
         let with_values = run.news.iter().filter(|update| update.message.is_some()).count();
-        let (kept, all) = (reduced.messages.len(), run.messages.len());
+        let kept = reduced.messages.len();
+        let all = run.messages.len();
         assert!(kept <= 300 + with_values && kept < all / 2, "{kept} of {all}");
         assert!(reduced.unsent.iter().copied().eq(0..kept as u32));
         let near_crash = |run: &Recording| {
-            let (from, until) = (Time::from_nanos(9_000_000_000), Time::from_nanos(9_100_000_000));
+            let from = Time::from_nanos(9_000_000_000);
+            let until = Time::from_nanos(9_100_000_000);
             run.messages.iter().filter(|message| (from..until).contains(&message.at)).count()
         };
         assert!(near_crash(&run) > 0 && near_crash(&reduced) == near_crash(&run));

@@ -37,7 +37,8 @@ impl TimeRange {
 
     /// Returns the horizontal position of a time. Times outside the range are moved to its ends.
     pub fn x(&self, time: Time) -> u32 {
-        let (offset, length) = (time.since(self.from).as_nanos(), self.length().as_nanos());
+        let offset = time.since(self.from).as_nanos();
+        let length = self.length().as_nanos();
         (u128::from(offset.min(length)) * u128::from(WIDTH) / u128::from(length)) as u32
     }
 

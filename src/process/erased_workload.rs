@@ -124,7 +124,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode> {
         let ClientSchedule { operations: typed_operations, when_busy, storm_end } =
             scenario.client_schedule::<W>();
-        let (sizes, mut operations) = (scenario.value_sizes(), Vec::with_capacity(typed_operations.len()));
+        let sizes = scenario.value_sizes();
+        let mut operations = Vec::with_capacity(typed_operations.len());
         for Operation { at, client, node, request, effect, phase } in typed_operations {
             let request = to_sized_body::<W>(request, sizes.as_ref());
             operations.push(Operation { at, client, node, request, effect, phase });

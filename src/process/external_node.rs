@@ -119,7 +119,8 @@ impl Node for ExternalNode {
 /// Handles an event of a node that is killed.
 /// Returns whether it was a packet, which must not wait for the next process.
 fn run_kernel(event: KernelEvent<'_, ExternalNode>, ctx: &mut NodeContext<'_>) -> bool {
-    let (me, mut nodes) = (ctx.me(), ctx.config().lock());
+    let me = ctx.me();
+    let mut nodes = ctx.config().lock();
     if matches!(event, KernelEvent::Kill(_) | KernelEvent::Crash) {
         nodes.begin_outage(ctx);
     }

@@ -46,7 +46,8 @@ pub(crate) fn find_forwarding(
     {
         return None;
     }
-    let (forwards, members) = (list_forwards(recording)?, scenario.members());
+    let forwards = list_forwards(recording)?;
+    let members = scenario.members();
     if members.iter().all(|node| forwards.contains_key(&(lost, node))) {
         return None;
     }
@@ -75,14 +76,17 @@ fn list_forwards(recording: &Recording) -> Option<Forwards> {
     // An acknowledgement may repeat its value. But no message of its type ever brings a new one.
     let news = recording.news.iter().filter(|update| update.how == UpdateKind::New);
     let kinds: BTreeSet<u16> = news.filter_map(|update| Some(message_at(update.message?).kind)).collect();
-    let (mut forwards, mut origins) = (Forwards::new(), BTreeMap::new());
+    let mut forwards = Forwards::new();
+    let mut origins = BTreeMap::new();
     for update in &recording.news {
-        let (value, node, message) = (update.value, update.node, update.message.map(message_at));
+        let value = update.value;
+        let node = update.node;
+        let message = update.message.map(message_at);
         if message.is_some_and(|message| !kinds.contains(&message.kind)) {
             continue;
         }
-        let (origin, sender) =
-            (*origins.entry(value).or_insert(node), message.map(|message| message.passage.src));
+        let origin = *origins.entry(value).or_insert(node);
+        let sender = message.map(|message| message.passage.src);
         match sender {
             Some(sender) => forwards.get_mut(&(value, sender))?.receivers.push(node),
             None if node != origin => return None,
@@ -95,7 +99,8 @@ fn list_forwards(recording: &Recording) -> Option<Forwards> {
 
 /// Returns whether all receivers may have been drawn by this rule, and whether the rule left a choice.
 fn follows(rule: &Forwarding, forwards: &Forwards, nodes: &[NodeId]) -> bool {
-    let (mut to_sender, mut to_origin) = (Trials::default(), Trials::default());
+    let mut to_sender = Trials::default();
+    let mut to_origin = Trials::default();
     // For each link, whether it was used, and the probability that random choices never use it.
     let mut links: BTreeMap<(NodeId, NodeId), (bool, f64)> = BTreeMap::new();
     for (&(_, node), Forward { origin, sender, receivers }) in forwards {
@@ -107,8 +112,8 @@ fn follows(rule: &Forwarding, forwards: &Forwards, nodes: &[NodeId]) -> bool {
         }
         let chance = hit_count as f64 / peers.len() as f64;
         for peer in peers {
-            let (is_hit, link) =
-                (receivers.contains(&peer), links.entry((node, peer)).or_insert((false, 1.0)));
+            let is_hit = receivers.contains(&peer);
+            let link = links.entry((node, peer)).or_insert((false, 1.0));
             *link = (link.0 || is_hit, link.1 * (1.0 - chance));
             if Some(peer) == *sender {
                 to_sender.add(is_hit, chance);

@@ -91,7 +91,8 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         let value = fields.get(key).and_then(|value| serde_json::from_str::<String>(value.get()).ok());
         value.ok_or_else(|| not_a_message(&format!("its {key} is missing or not a string")))
     };
-    let (src, dest) = (string_field("src")?, string_field("dest")?);
+    let src = string_field("src")?;
+    let dest = string_field("dest")?;
     let mut warnings = Vec::new();
     if !trailing_text.is_empty() {
         let trailing_text = shorten(trailing_text);
@@ -170,7 +171,8 @@ pub(super) fn parse_response(
     }
     let normalized = judge.response(&tag, body).map_err(|error| match error {
         DecodeError::Unknown(allowed_types) => {
-            let (tag, allowed_types) = (shorten(&tag), allowed_types.join(", "));
+            let tag = shorten(&tag);
+            let allowed_types = allowed_types.join(", ");
             let text = format!("sends a response of type {tag:?}: {excerpt}; allowed here: {allowed_types}");
             (ViolationKind::WrongType, text)
         }
@@ -241,7 +243,8 @@ pub(super) fn format_line(
 /// Removes the spaces between JSON tokens, because Maelstrom prints none.
 fn compact_json(json: &str) -> String {
     let mut compact = String::with_capacity(json.len());
-    let (mut is_in_string, mut is_escaped) = (false, false);
+    let mut is_in_string = false;
+    let mut is_escaped = false;
     for c in json.chars() {
         if is_in_string {
             is_in_string = is_escaped || c != '"';

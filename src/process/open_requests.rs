@@ -178,7 +178,8 @@ mod tests {
 
     #[test]
     fn msg_ids_start_at_one_per_client_and_match_one_reply() {
-        let (mut requests, [a, b]) = (OpenRequests::default(), [ClientId(7), ClientId(8)]);
+        let mut requests = OpenRequests::default();
+        let [a, b] = [ClientId(7), ClientId(8)];
         let request =
             |operation| SentRequest { kind: RequestKind::Operation(operation), sent_at: Time::ZERO };
         assert_eq!(requests.add_request(a, RequestKind::Operation(0), Time::ZERO), 1);

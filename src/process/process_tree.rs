@@ -11,7 +11,8 @@ use crate::cancellation::Cancellation;
 
 /// Returns the ids of a process and of all its descendants.
 fn list_process_tree(pid: i32) -> Vec<i32> {
-    let (mut tree, mut index) = (vec![pid], 0);
+    let mut tree = vec![pid];
+    let mut index = 0;
     while let Some(parent) = tree.get(index).copied() {
         index += 1;
         for thread in list_threads(parent) {

@@ -52,7 +52,8 @@ impl Semaphore {
 
     /// Reserves the bytes of a queued line, or returns `None` if the queue is full.
     pub(super) fn try_acquire_line(&self, line_bytes: usize) -> Option<Permit> {
-        let (mut usage, amount) = (lock(&self.0.0), (line_bytes + LINE_OVERHEAD_BYTES) as u64);
+        let mut usage = lock(&self.0.0);
+        let amount = (line_bytes + LINE_OVERHEAD_BYTES) as u64;
         usage.has_room(amount, MAX_QUEUED_BYTES as u64).then(|| self.grant(&mut usage, amount))
     }
 

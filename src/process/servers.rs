@@ -143,7 +143,8 @@ impl Servers {
 
     /// Gives the shell of a node and its children an input, and follows what they do with it.
     fn step(&mut self, input: StepInput<'_>, ctx: &mut NodeContext<'_>) {
-        let (me, is_booting) = (ctx.me(), self.site.run.boot_time.is_none());
+        let me = ctx.me();
+        let is_booting = self.site.run.boot_time.is_none();
         if !is_booting {
             self.site.machines.allow_stalls(me);
         }
@@ -261,7 +262,8 @@ impl Servers {
 
     /// Handles the first event of the agenda. Returns the input that it has for the node of the context.
     fn run_next_event(&mut self, ctx: &mut NodeContext<'_>) -> Option<HostedInputOf<ExternalNode>> {
-        let (now, event) = (ctx.host_time(), self.site.agenda.take_first()?);
+        let now = ctx.host_time();
+        let event = self.site.agenda.take_first()?;
         let client = self.client_of(&event);
         if let Some(index) = client
             && matches!(event, Event::Client(_) | Event::Packet(..))

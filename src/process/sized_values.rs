@@ -176,7 +176,8 @@ mod tests {
 
     #[test]
     fn only_complete_texts_count_as_copies() {
-        let (mut counter, text) = (CopyCounter::default(), text(1, 100));
+        let mut counter = CopyCounter::default();
+        let text = text(1, 100);
         counter.record_request(0, &format!(r#"{{"type": "broadcast", "message": "{text}"}}"#));
         for body in
             [format!(r#"{{"id": "{}"}}"#, &text[..50]), format!(r#"{{"a": ["{text}"], "{text}": 1}}"#)]

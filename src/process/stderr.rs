@@ -72,7 +72,8 @@ pub(super) fn copy_stderr(
     destination: Destination,
     clock: impl Fn() -> Time,
 ) -> Vec<String> {
-    let (mut stderr_log, mut chunk) = (StderrLog::default(), [0; MAX_CHUNK_BYTES]);
+    let mut stderr_log = StderrLog::default();
+    let mut chunk = [0; MAX_CHUNK_BYTES];
     stderr_log.assign_to(destination);
     while let Ok(count @ 1..) = stderr.read(&mut chunk) {
         if let Some(destination) = &mut stderr_log.destination {

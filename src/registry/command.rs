@@ -85,7 +85,8 @@ impl Workload for Command {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<Command>], (): &(), run_context: &RunContext<'_>) -> Judged<()> {
-        let (mut problems, mut ended_count) = (Vec::new(), 0);
+        let mut problems = Vec::new();
+        let mut ended_count = 0;
         for Entry { client, invoked, completed, outcome, .. } in history {
             let end = format_time(completed.at);
             ended_count += u64::from(matches!(outcome, Outcome::Ok(_)));

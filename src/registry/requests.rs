@@ -136,8 +136,8 @@ impl Workload for Requests {
             );
             run_context.cite(Problem::new(ProblemKind::Silent, text), || Citation::of(entry.invoked))
         });
-        let (mut judged, ok_count) =
-            (Judged::new(Vec::from_iter(problem)), history.iter().filter(is_ok).count());
+        let mut judged = Judged::new(Vec::from_iter(problem));
+        let ok_count = history.iter().filter(is_ok).count();
         if let Some(text) = find_standstill(history, run_context).filter(|_| judged.problems.is_empty()) {
             judged.problems.push(Problem::new(ProblemKind::NothingWasAnswered, text));
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);

@@ -133,7 +133,8 @@ impl Edn {
 
     /// Creates a map. EDN forbids duplicate keys, so the last value wins.
     fn map(fields: Vec<Element>) -> Edn {
-        let (mut keys, mut elements) = (IndexSet::default(), Vec::new());
+        let mut keys = IndexSet::default();
+        let mut elements = Vec::new();
         for (key, value) in fields {
             match keys.insert_full(key.as_ref().map(Edn::to_line).unwrap_or_default()) {
                 (_, true) => elements.push((key, value)),
@@ -323,10 +324,12 @@ mod tests {
     /// The grammar is that of the EDN specification, without tags and comments.
     fn after_form(edn: &str) -> &str {
         let edn = edn.trim_start_matches([' ', ',', '\n']);
-        let (edn, is_set) = (edn.strip_prefix('#').unwrap_or(edn), edn.starts_with('#'));
+        let is_set = edn.starts_with('#');
+        let edn = edn.strip_prefix('#').unwrap_or(edn);
         let first = edn.chars().next().unwrap_or_else(|| panic!("a form is missing"));
         if let Some(close) = [('(', ')'), ('[', ']'), ('{', '}')].iter().find(|pair| pair.0 == first) {
-            let (mut rest, mut count) = (&edn[1..], 0);
+            let mut rest = &edn[1..];
+            let mut count = 0;
             loop {
                 rest = rest.trim_start_matches([' ', ',', '\n']);
                 if let Some(after) = rest.strip_prefix(close.1) {

@@ -78,7 +78,8 @@ pub(crate) fn choose_quote(lines: &[String], max_lines: usize) -> Vec<Option<usi
         (*index != cause, *index != last_message, index.abs_diff(cause), *index < cause)
     });
     let with_gaps = |count: usize| {
-        let (mut chosen, mut quote) = (ranked[..count].to_vec(), Vec::new());
+        let mut chosen = ranked[..count].to_vec();
+        let mut quote = Vec::new();
         chosen.sort_unstable();
         for index in &chosen {
             quote.push(Some(*index));

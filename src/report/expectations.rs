@@ -30,7 +30,8 @@ pub(super) fn check<'a>(
     summary: &Summary,
     overridden: Overridden,
 ) -> (Vec<Miss<'a>>, Option<String>) {
-    let (expect, digest) = (&scenario.expect, summary.digest.to_string());
+    let expect = &scenario.expect;
+    let digest = summary.digest.to_string();
     let expected = expect.verdict.unwrap_or(Verdict::Pass);
     let mut misses = Vec::from_iter((summary.verdict != expected).then_some(Miss::Verdict(expected)));
     if summary.passes_unexpectedly(scenario) {

@@ -117,6 +117,7 @@ fn describe_links(scenario: &Scenario) -> Option<String> {
 
 /// Formats the least and the greatest of some durations, or returns `None` if there are none.
 fn format_range(spans: &[Span]) -> Option<String> {
-    let (min, max) = (format_span(*spans.iter().min()?), format_span(*spans.iter().max()?));
+    let min = format_span(*spans.iter().min()?);
+    let max = format_span(*spans.iter().max()?);
     Some(if min == max { min } else { format!("{min} to {max}") })
 }

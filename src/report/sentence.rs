@@ -72,7 +72,8 @@ impl Report<'_> {
 
     /// Says why a run does not pass. `faults` is a phrase such as "a crash".
     fn describe_failure(&self, faults: String) -> String {
-        let (summary, synopsis) = (self.summary, synopsis(self.summary));
+        let summary = self.summary;
+        let synopsis = synopsis(self.summary);
         let cause = match summary.counters.lost_at_random() {
             count @ 1.. if faults.is_empty() && synopsis.blames_lost_messages => {
                 format!("the network lost {}", format_count(count, "message"))
@@ -104,7 +105,8 @@ impl Report<'_> {
 /// Returns a sentence that needs no workload: the verdict of a run, with the text of its first problem and
 /// what has caused that.
 pub(crate) fn describe_verdict(verdict: Verdict, problem: Option<&str>, cause: &str) -> String {
-    let (problem, after_cause) = (problem.map(shorten_problem), format_cause(cause));
+    let problem = problem.map(shorten_problem);
+    let after_cause = format_cause(cause);
     match (verdict, problem.as_deref()) {
         (Verdict::Pass, _) => format!("The run passes{after_cause}."),
         (Verdict::Unknown, problem) => {

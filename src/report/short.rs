@@ -61,7 +61,8 @@ impl Report<'_> {
 
 /// Names what was run, without the seed: "quickstart · gossip · broadcast · 25 nodes".
 pub(crate) fn describe_subject(scenario: &Scenario) -> String {
-    let (protocol, workload) = (scenario.protocol_or_program(), scenario.workload.name.as_str());
+    let protocol = scenario.protocol_or_program();
+    let workload = scenario.workload.name.as_str();
     let name = if super::has_generated_name(scenario) { "" } else { &scenario.name };
     let nodes = format_count(scenario.members().present_count().into(), "node");
     join_facts([name, if protocol == workload { "" } else { protocol }, workload, &nodes])

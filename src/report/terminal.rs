@@ -186,7 +186,8 @@ impl Screen {
         sentence: &str,
     ) {
         self.end_rows();
-        let (word_width, word) = (verdict.to_string().len(), self.terminal.paint_verdict(verdict));
+        let word_width = verdict.to_string().len();
+        let word = self.terminal.paint_verdict(verdict);
         match remark {
             "" => self.push_wrapped(&format!("{word}  "), word_width + 2, text),
             _ => {
@@ -287,8 +288,11 @@ pub(crate) fn wrap(text: &str, width: usize) -> Vec<Cow<'_, str>> {
 /// Splits a text at the spaces at which a line may end. Each piece keeps the spaces after it.
 fn split_at_breaks(text: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
     let has_paired_backticks = text.matches('`').count().is_multiple_of(2);
-    let (mut pieces, mut start, mut end) = (Vec::new(), 0, 0);
-    let (mut is_quoted, mut follows_number) = (false, false);
+    let mut pieces = Vec::new();
+    let mut start = 0;
+    let mut end = 0;
+    let mut is_quoted = false;
+    let mut follows_number = false;
     for word in text.split_inclusive(' ') {
         let bare = word.trim_end_matches([' ', ',', '.', ';', ':', ')']);
         if !(end == 0 || is_quoted || word == " " || bare == "·" || (follows_number && UNITS.contains(&bare)))

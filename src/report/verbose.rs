@@ -33,7 +33,8 @@ impl Report<'_> {
     rumormill_core::former_name!(text_in_short => short_text(self: &Self, paint: ColourMode) -> String);
 
     fn format_footer(&self) -> String {
-        let (digest, engine) = (self.summary.digest.to_string(), ENGINE.to_string());
+        let digest = self.summary.digest.to_string();
+        let engine = ENGINE.to_string();
         command_row("digest", &digest) + &command_row("engine", &engine) + &command_row("replay", self.replay)
     }
 

@@ -180,7 +180,9 @@ impl RequestLog {
     /// Returns whether another node has behaved differently during an outage: it has failed a request or
     /// served it late, or has begun to serve.
     pub(crate) fn has_disturbance(&self, absent: NodeId, outage: &Range<Time>) -> bool {
-        let (mut slowest, mut serving, mut failing) = (Span::ZERO, IndexSet::default(), IndexSet::default());
+        let mut slowest = Span::ZERO;
+        let mut serving = IndexSet::default();
+        let mut failing = IndexSet::default();
         for request in self.requests.values().filter(|request| request.sent < outage.start) {
             if request.served.is_some() { &mut serving } else { &mut failing }.insert(request.node);
             let is_warm = request.sent + WARM_PERIOD >= outage.start;

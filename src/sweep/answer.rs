@@ -171,7 +171,8 @@ impl Findings<'_> {
     /// `condition` is a clause such as "with which no run fails".
     fn answer_without_cost(&self, condition: &str) -> String {
         let Findings { points, survey, .. } = self;
-        let (mut passing, mut failing) = (Vec::new(), Vec::new());
+        let mut passing = Vec::new();
+        let mut failing = Vec::new();
         for (point, row) in points.iter().zip(&survey.points) {
             if self.meets_requirements(row) {
                 passing.push(point.short_label());
@@ -192,7 +193,8 @@ impl Findings<'_> {
         if failing.is_empty() {
             return format!("No run {fails} with any of the {} settings.", points.len());
         }
-        let (passing, failing) = (self.list_settings(&passing), self.list_settings(&failing));
+        let passing = self.list_settings(&passing);
+        let failing = self.list_settings(&failing);
         format!("No run {fails} with {passing}, but some do with {failing}.")
     }
 
@@ -240,7 +242,8 @@ impl Findings<'_> {
             let median = self.quantiles(row, LATENCY)?.p50;
             median.is_finite().then(|| format!("{} with {}", format_duration(median), point.short_label()))
         });
-        let (first, last) = (medians.next()?, medians.next_back()?);
+        let first = medians.next()?;
+        let last = medians.next_back()?;
         Some(format!(
             " In the median run, 99 % of the values reach all nodes within {first}, and within {last}."
         ))
@@ -250,7 +253,8 @@ impl Findings<'_> {
     /// varied, the cheapest one that passes.
     pub fn answer(&self) -> String {
         let Findings { manifest, survey, points, .. } = self;
-        let (runs, failures) = (survey.runs(), survey.failures());
+        let runs = survey.runs();
+        let failures = survey.failures();
         if !self.is_complete() {
             let total = self.total_runs();
             return format!(
@@ -297,9 +301,11 @@ impl Findings<'_> {
     /// Also returns `None` if the sweep has a latency limit, because the user then wants a single setting.
     fn describe_trade_off(&self, indices: &[usize]) -> Option<String> {
         self.scenario.value_sizes().filter(|_| self.within.is_none())?;
-        let (mut passing, mut failing) = (Vec::new(), Vec::new());
+        let mut passing = Vec::new();
+        let mut failing = Vec::new();
         for &index in indices {
-            let (name, row) = (self.points[index].short_label(), &self.survey.points[index]);
+            let name = self.points[index].short_label();
+            let row = &self.survey.points[index];
             let median = |figure| self.quantiles(row, figure).map(|quantiles| quantiles.p50);
             if self.meets_requirements(row) {
                 passing.push((name, median(BYTES_COST)?, median(TYPICAL_LATENCY)?));
@@ -310,7 +316,9 @@ impl Findings<'_> {
         passing.cold_sort_by(|a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
         // In ascending order of bytes, a setting is worth its bytes only if it is faster than all cheaper
         // settings.
-        let (mut pareto_front, mut dominated, mut best_time) = (Vec::new(), Vec::new(), f64::INFINITY);
+        let mut pareto_front = Vec::new();
+        let mut dominated = Vec::new();
+        let mut best_time = f64::INFINITY;
         for (name, bytes, time) in passing {
             if time < best_time {
                 let figures = format!("{} per value, {}", format_bytes(bytes), format_duration(time));
@@ -359,7 +367,8 @@ impl Findings<'_> {
             self.best_by(TYPICAL_LATENCY, indices).filter(|_| self.is_varied("protocol"))?;
         let slower = self.quantiles(&self.survey.points[cheapest], TYPICAL_LATENCY)?.p50;
         (time < slower && slower.is_finite()).then(|| {
-            let (name, [time, slower]) = (self.points[fastest].short_label(), [time, slower].map(format_duration));
+            let name = self.points[fastest].short_label();
+            let [time, slower] = [time, slower].map(format_duration);
             format!(" The fastest is {name}: half of the values reach all nodes within {time} instead of {slower}.")
         })
     }
@@ -393,7 +402,8 @@ impl Findings<'_> {
             );
         }
         if let Some((index, bytes)) = self.best_by(BYTES_COST, indices).filter(|(index, _)| *index != best) {
-            let (name, bytes) = (points[index].short_label(), format_bytes(bytes));
+            let name = points[index].short_label();
+            let bytes = format_bytes(bytes);
             answer += &format!(" {name} needs the fewest bytes: {bytes} per value.");
         }
         // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the

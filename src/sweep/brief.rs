@@ -74,7 +74,8 @@ impl Findings<'_> {
     /// broadcast · 20 seeds each".
     fn format_heading(&self) -> String {
         let Findings { scenario, survey, manifest, points, .. } = self;
-        let (verdicts, seeds) = (survey.verdicts(), manifest.shard_seeds());
+        let verdicts = survey.verdicts();
+        let seeds = manifest.shard_seeds();
         let failing_points = survey.points.iter().filter(|row| row.failures > 0).count();
         let result = match (manifest.vary.is_empty(), verdicts.verdict()) {
             (true, Verdict::Pass) if verdicts.runs < self.total_runs() => {
@@ -121,7 +122,8 @@ impl Findings<'_> {
         // Other workloads only read to observe the nodes.
         let serves_clients = all_columns().any(|column| column.name == "time_to_answer_p99");
         let is_telling = |column: &&Column| {
-            let (name, values) = (column.name.as_str(), values(&column.name));
+            let name = column.name.as_str();
+            let values = values(&column.name);
             let usual_value = if column.unit == Unit::Share { 1.0 } else { 0.0 };
             let is_headline = self.survey.columns.contains(column) && !MINOR_FIGURES.contains(&name);
             let is_availability = name == "availability" && serves_clients;
@@ -227,7 +229,8 @@ impl Findings<'_> {
     fn write_warnings(&self, screen: &mut Screen) {
         let mut warnings = Vec::new();
         if self.survey.warned > 0 {
-            let (warned, runs) = (self.survey.warned, self.survey.runs());
+            let warned = self.survey.warned;
+            let runs = self.survey.runs();
             warnings.push(format!("{warned} of {runs} runs have warnings, which `run --seed N` shows"));
         }
         if self.shares_random_graph() {
@@ -248,7 +251,8 @@ impl Findings<'_> {
     /// Writes the recommended setting, and the command that tests it with more seeds.
     fn write_choice(&self, screen: &mut Screen, options: &BriefOptions<'_>) {
         let [choice] = self.choices()[..] else { return };
-        let (point, row) = (&self.points[choice], &self.survey.points[choice]);
+        let point = &self.points[choice];
+        let row = &self.survey.points[choice];
         screen.row("choose", &point.short_label());
         let first_seed = self.manifest.seeds.start;
         if row.runs < SURER_SEED_COUNT

@@ -109,7 +109,8 @@ impl Comparison {
             let Some(earlier_runs) = before.runs.get(point) else { continue };
             let mut seeds: Vec<u64> = later_runs.keys().copied().collect();
             seeds.sort_unstable();
-            let (mut pairs, mut broken_seeds) = (Vec::new(), Vec::new());
+            let mut pairs = Vec::new();
+            let mut broken_seeds = Vec::new();
             for seed in seeds {
                 let (Some(earlier), later) = (earlier_runs.get(&seed), &later_runs[&seed]) else { continue };
                 pairs.push((earlier, later));
@@ -135,7 +136,8 @@ impl Comparison {
     /// Returns whether more runs fail in the second sweep.
     /// If some runs were fixed, the difference must be statistically significant.
     pub fn fails_more(&self) -> bool {
-        let (broken, fixed) = (self.broken.iter().map(|(_, count, _)| count).sum(), self.mended);
+        let broken = self.broken.iter().map(|(_, count, _)| count).sum();
+        let fixed = self.mended;
         broken > fixed && (fixed == 0 || sign_test(broken, fixed) <= SIGNIFICANCE_LEVEL)
     }
 
@@ -173,7 +175,8 @@ impl Comparison {
         }
         let level = self.corrected_significance_level();
         let would_tell = |more: &u64| {
-            let (better, worse) = (change.better * more / seeds, change.worse * more / seeds);
+            let better = change.better * more / seeds;
+            let worse = change.worse * more / seeds;
             worse > better && sign_test(better, worse) <= level
         };
         // Steps of 2 % keep the search short for large sweeps.
@@ -191,7 +194,8 @@ impl Comparison {
 impl Change {
     /// Returns the relative change of the median: 0.1 means 10 % worse, and -0.1 means 10 % better.
     pub fn worse_by(&self, column: &Column) -> f64 {
-        let (before, after) = (self.before.p50, self.after.p50);
+        let before = self.before.p50;
+        let after = self.after.p50;
         let change = match (before.is_finite(), after.is_finite()) {
             (true, false) => f64::INFINITY,
             (false, true) => f64::NEG_INFINITY,
@@ -211,7 +215,10 @@ fn compare_column(
     column: &Column,
     pairs: &[(&RunResult, &RunResult)],
 ) -> Option<Change> {
-    let (mut before, mut after, mut decreases, mut increases) = (Vec::new(), Vec::new(), 0, 0);
+    let mut before = Vec::new();
+    let mut after = Vec::new();
+    let mut decreases = 0;
+    let mut increases = 0;
     for (earlier, later) in pairs {
         if let Some(old) = earlier.figures[column_index]
             && let Some(new) = later.figures[column_index]
@@ -239,7 +246,8 @@ fn compare_column(
 /// Returns the two-sided p-value of a sign test in which `a` pairs changed in one direction and `b` in the
 /// other. Ties do not count.
 pub fn sign_test(a: u64, b: u64) -> f64 {
-    let (n, min) = (a + b, a.min(b));
+    let n = a + b;
+    let min = a.min(b);
     // Logarithm of the binomial probability 2^-n * C(n, k), updated from one k to the next.
     let mut log_probability = -(n as f64) * libm::log(2.0);
     let mut tail = 0.0;

@@ -105,7 +105,8 @@ impl Findings<'_> {
             false => paragraph(&answer, 0) + "\n" + &line(verdict, &totals) + "\n",
         };
         if survey.warned > 0 {
-            let (warned, runs) = (survey.warned, survey.runs());
+            let warned = survey.warned;
+            let runs = survey.runs();
             let warning = format!(
                 "WARN  {warned} of {runs} runs have warnings; `run` with the seed of such a run shows them"
             );
@@ -165,7 +166,8 @@ impl Findings<'_> {
 
     /// Formats the tables of figures, and the cheapest points.
     fn format_tables(&self) -> String {
-        let (survey, mut text) = (self.survey, String::new());
+        let survey = self.survey;
+        let mut text = String::new();
         let table = match survey.points.as_slice() {
             [row] if self.manifest.vary.is_empty() => {
                 let title = format!("over {}", format_count(row.runs, "run"));

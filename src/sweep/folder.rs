@@ -176,7 +176,8 @@ impl Folder {
         reader: RunReader,
     ) -> Result<Folder, FolderError> {
         let partial_path = path.join(PARTIAL_RUNS);
-        let (file_len, runs) = (reader.valid_bytes, reader.line_count);
+        let file_len = reader.valid_bytes;
+        let runs = reader.line_count;
         let behind = reader.count_intact_lines()?;
         let cut_off = file.metadata().map_err(io_error(partial_path.display()))?.len() - file_len;
         file.set_len(file_len).map_err(io_error(partial_path.display()))?;
@@ -265,7 +266,8 @@ impl Folder {
     /// # Errors
     /// Fails if the file cannot be synced or renamed.
     pub fn finish(self) -> Result<(), FolderError> {
-        let (partial_path, runs_path) = (self.path.join(PARTIAL_RUNS), self.path.join(RUNS));
+        let partial_path = self.path.join(PARTIAL_RUNS);
+        let runs_path = self.path.join(RUNS);
         let result = self.file.sync_all().and_then(|()| std::fs::rename(&partial_path, &runs_path));
         let context = format!("{}: cannot sync this file and rename it to {RUNS}", partial_path.display());
         result.map_err(io_error(context))?;
@@ -280,7 +282,8 @@ fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, 
     if is_complete(path, expected)? {
         return Ok(None);
     }
-    let (name, partial_path) = (path.display(), path.join(PARTIAL_RUNS));
+    let name = path.display();
+    let partial_path = path.join(PARTIAL_RUNS);
     std::fs::create_dir_all(path).map_err(io_error(format!("{name}: cannot create this folder")))?;
     convert_to_utf8(&partial_path).map_err(io_error(partial_path.display()))?;
     let file = OpenOptions::new().append(true).read(true).create(true).open(&partial_path);
@@ -345,7 +348,8 @@ fn write_manifest(path: &Path, manifest: &Manifest) -> Result<(), FolderError> {
 fn is_complete(path: &Path, expected: &Manifest) -> Result<bool, FolderError> {
     // Look for the runs first. A concurrent writer creates the manifest before the runs, so if the runs
     // exist, the manifest is found too.
-    let (has_runs, stored) = (path.join(RUNS).exists(), manifest(path)?);
+    let has_runs = path.join(RUNS).exists();
+    let stored = manifest(path)?;
     let name = || path.display().to_string();
     match stored.map(|stored| stored.differences(expected)) {
         Some(differences) if differences.is_empty() => Ok(has_runs),

@@ -182,7 +182,8 @@ impl Manifest {
         // Another version may compute another id for the same scenario.
         // So if the ids differ, compare the scenarios themselves.
         if self.id != current.id {
-            let (stored_json, current_json) = (parse_json(&self.scenario), parse_json(&current.scenario));
+            let stored_json = parse_json(&self.scenario);
+            let current_json = parse_json(&current.scenario);
             diff_json("", Some(&stored_json), Some(&current_json), &mut lines);
             if let (Some(stored), Some(current)) = (&self.protocol, &current.protocol)
                 && stored != current

@@ -94,7 +94,8 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
         }
     }
     for pair in parts.windows(2) {
-        let (earlier, later) = (pair[0].manifest.shard_seeds(), pair[1].manifest.shard_seeds());
+        let earlier = pair[0].manifest.shard_seeds();
+        let later = pair[1].manifest.shard_seeds();
         if later.start < earlier.end {
             let seeds = format_seeds(&(later.start..earlier.end.min(later.end)));
             return Err(MergeError::Overlap { one: pair[0].name(), other: pair[1].name(), seeds });
@@ -124,7 +125,9 @@ fn read_part(path: &Path) -> Result<Part, MergeError> {
 /// Returns a line for each incomplete folder, and for each gap in `seeds`.
 /// The parts must be sorted by seed and must not overlap.
 fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
-    let (mut lines, mut gaps, mut covered_until) = (Vec::new(), Vec::new(), seeds.start);
+    let mut lines = Vec::new();
+    let mut gaps = Vec::new();
+    let mut covered_until = seeds.start;
     for part in parts {
         if !part.is_complete {
             lines.push(format!("{} is not complete", part.name()));

@@ -54,7 +54,9 @@ pub(super) fn expand_list(text: &str) -> Result<String, String> {
 
 /// Splits a text at the commas that are outside of JSON strings, lists and objects.
 fn split_at_commas(text: &str) -> impl Iterator<Item = &str> {
-    let (mut depth, mut is_quoted, mut is_escaped) = (0_usize, false, false);
+    let mut depth = 0_usize;
+    let mut is_quoted = false;
+    let mut is_escaped = false;
     let is_separator = move |c: char| {
         match c {
             _ if is_escaped => is_escaped = false,

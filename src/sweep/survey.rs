@@ -134,7 +134,8 @@ impl SweepSummary {
         let seed = run.seed;
         row.failed_seeds.push(seed);
         if self.first.as_ref().is_none_or(|first| point < first.point) {
-            let (reason, digest) = (run.reason.clone().unwrap_or_default(), run.digest.clone());
+            let reason = run.reason.clone().unwrap_or_default();
+            let digest = run.digest.clone();
             self.first = Some(First { point, seed, fingerprint: fingerprint.clone(), reason, digest });
         }
         let kind = self.kinds.entry(fingerprint.clone()).or_insert(Kind { count: 0, point, seed });

@@ -178,7 +178,8 @@ impl Table {
 /// Escapes what would end a cell of a Markdown table, or begin code, emphasis, a link or an HTML element.
 fn markdown_cell(text: &str) -> String {
     let text = printable(text);
-    let (mut cell, mut chars) = (String::new(), text.chars().peekable());
+    let mut cell = String::new();
+    let mut chars = text.chars().peekable();
     while let Some(c) = chars.next() {
         let is_markup = match c {
             '<' | '&' => chars.peek().is_some_and(|next| next.is_alphabetic() || "/!?#".contains(*next)),

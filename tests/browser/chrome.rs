@@ -55,7 +55,8 @@ impl Chrome {
             shell.arg("--no-sandbox");
         }
         let mut process = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        let (stdin, stdout) = (process.stdin.take().unwrap(), BufReader::new(process.stdout.take().unwrap()));
+        let stdin = process.stdin.take().unwrap();
+        let stdout = BufReader::new(process.stdout.take().unwrap());
         let mut chrome = Chrome {
             process,
             stdin,

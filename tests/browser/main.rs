@@ -46,7 +46,8 @@ impl Workspace {
 }
 
 fn main() {
-    let (workspace, mut chrome) = (Workspace(tempfile::tempdir().unwrap()), Chrome::start());
+    let workspace = Workspace(tempfile::tempdir().unwrap());
+    let mut chrome = Chrome::start();
     if std::env::args().any(|argument| argument == "pictures") {
         return pictures(&workspace, &mut chrome);
     }
@@ -99,7 +100,8 @@ fn figures(workspace: &Workspace, chrome: &mut Chrome) {
     // JavaScript prints 1.0 as 1.
     let number =
         |figure: &Json| figure.as_f64().map_or_else(|| figure.to_string(), |number| number.to_string());
-    let (shown, wanted) = (shown.as_object().unwrap(), report["figures"].as_object().unwrap());
+    let shown = shown.as_object().unwrap();
+    let wanted = report["figures"].as_object().unwrap();
     assert!(shown.len() == wanted.len() && shown.len() > 40);
     for (name, figure) in wanted {
         assert_eq!(number(&shown[name]), number(figure), "{name}");
@@ -135,7 +137,8 @@ fn moment(workspace: &Workspace, chrome: &mut Chrome) {
     // It opens with the slowest value, just before the partition ends.
     let now = open(workspace, chrome, "quickstart.html");
     assert_eq!(now, "9.000 s: 11 of 25 nodes have value 27 · partition n0..n11 | the rest");
-    let (has, lacks) = (brightness(chrome, 0), brightness(chrome, 24));
+    let has = brightness(chrome, 0);
+    let lacks = brightness(chrome, 24);
     assert!(has + 200 < lacks, "a full node is darker than a hollow one: {has}, {lacks}");
     // The page selects the slowest value of the report.
     let title = text(chrome, "h1");
@@ -400,7 +403,8 @@ fn other_media(workspace: &Workspace, chrome: &mut Chrome) {
     chrome.colours("dark");
     open(workspace, chrome, "quickstart.html");
     assert_eq!(chrome.eval("getComputedStyle(document.documentElement).backgroundColor"), "rgb(20, 24, 29)");
-    let (has, lacks) = (brightness(chrome, 0), brightness(chrome, 24));
+    let has = brightness(chrome, 0);
+    let lacks = brightness(chrome, 24);
     assert!(has > lacks + 200, "a full node is brighter than a hollow one: {has}, {lacks}");
     chrome.resize(360, 800);
     std::thread::sleep(std::time::Duration::from_millis(200));
@@ -581,10 +585,8 @@ fn times(workspace: &Workspace, chrome: &mut Chrome) {
         let report: Json =
             serde_json::from_slice(&workspace.rumormill(&format!("run {run} --json --html timed.html")))
                 .unwrap();
-        let (events, size) = (
-            report["figures"]["events"].as_u64().unwrap(),
-            std::fs::metadata(workspace.file("timed.html")).unwrap().len(),
-        );
+        let events = report["figures"]["events"].as_u64().unwrap();
+        let size = std::fs::metadata(workspace.file("timed.html")).unwrap().len();
         assert!(events > min_events, "{events}");
         // On a busy machine one of some attempts must be quick enough.
         let mut attempts = Vec::new();

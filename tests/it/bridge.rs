@@ -62,7 +62,9 @@ fn spread_rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
 /// Rare counts share a cell.
 fn chi_square_z_score(counts: &[u64], expected: &[f64]) -> f64 {
     let total: u64 = counts.iter().sum();
-    let (mut chi_square, mut cells, mut rare) = (0.0, 0.0, (0.0, 0.0));
+    let mut chi_square = 0.0;
+    let mut cells = 0.0;
+    let mut rare = (0.0, 0.0);
     let mut add = |count: f64, expected: f64| {
         chi_square += (count - expected) * (count - expected) / expected;
         cells += 1.0;
@@ -92,7 +94,8 @@ fn setting(fanout: u32, loss: f64, sender: Sender) -> Setting {
 fn simulated_gossip_matches_push_once_without_the_sender() {
     for (fanout, loss) in [(1, 0.0), (2, 0.0), (3, 0.1)] {
         let mut counts = vec![0_u64; NODES as usize + 1];
-        let (mut rounds, mut reached) = (0, 0_u64);
+        let mut rounds = 0;
+        let mut reached = 0_u64;
         for seed in 0..few_or_many(10_000, 40_000) {
             let informed = spread_rumour(seed, fanout, loss);
             counts[informed.count] += 1;
@@ -141,7 +144,8 @@ fn trials_match_the_exact_answers() {
         (40, 7, 3, 0.5),
         (16, 15, 2, 0.3),
     ];
-    let (mut compared, mut largest) = (0, 0.0_f64);
+    let mut compared = 0;
+    let mut largest = 0.0_f64;
     for mode in modes {
         for (at, (nodes, fanout, rounds, loss)) in sizes.into_iter().enumerate() {
             let silent = at % 2 == 0 && matches!(mode, Mode::PushOnce(_) | Mode::Limited { .. });

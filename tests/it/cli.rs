@@ -415,7 +415,9 @@ fn a_trace_has_a_header_and_one_object_per_event() {
     assert_eq!((header["scenario"].as_str(), header["seed"].as_u64()), (Some("small"), Some(3)));
     assert_eq!((header["protocol"].as_str(), header["nodes"].as_u64()), (Some("gossip"), Some(5)));
 
-    let (mut now, mut kinds, mut whys) = (0, BTreeSet::new(), BTreeSet::new());
+    let mut now = 0;
+    let mut kinds = BTreeSet::new();
+    let mut whys = BTreeSet::new();
     let mut dropped = 0;
     for event in lines {
         let time = event["at_ns"].as_u64().expect("nanoseconds");

@@ -96,7 +96,8 @@ impl Storm {
             |named: &ProtocolEntry| named.survives.contains(&rumormill::workload::FaultClass::Wipe);
         let mut wiped = !all().iter().any(|named| named.workload == workload && bears_wipes(named));
         for Trouble { at, lasts, kind, nodes: (a, b) } in &self.faults {
-            let (a, b) = (node(*a), node(*b));
+            let a = node(*a);
+            let b = node(*b);
             let fault = match *kind {
                 0 => r#"{ "partition": "halves" }"#.to_owned(),
                 1 => r#"{ "partition": "ring" }"#.to_owned(),
@@ -104,7 +105,8 @@ impl Storm {
                 3 => format!(r#"{{ "cut": {{ "from": ["{a}"], "to": ["{b}"] }} }}"#),
                 4 => format!(r#"{{ "link": {{ "from": ["{a}"], "loss": 0.8, "duplicate": 0.5 }} }}"#),
                 5 => {
-                    let (behind, rate) = (at % 20_000, f64::from(1 + lasts % 40) / 10.0);
+                    let behind = at % 20_000;
+                    let rate = f64::from(1 + lasts % 40) / 10.0;
                     format!(
                         r#"{{ "skew": {{ "nodes": ["{a}"], "offset": "-{behind}ms", "rate": {rate:?} }} }}"#
                     )
@@ -126,7 +128,8 @@ impl Storm {
         };
         let mut file = String::new();
         let Storm { seed, nodes, latency, order, profile, .. } = self;
-        let (loss, duplicate) = (f64::from(self.loss) / 100.0, f64::from(self.duplicate) / 100.0);
+        let loss = f64::from(self.loss) / 100.0;
+        let duplicate = f64::from(self.duplicate) / 100.0;
         write!(
             file,
             r#"{{
@@ -198,7 +201,8 @@ fn flood_converges_with_every_overlay_and_with_batches() {
 /// Runs storms over a protocol with these settings.
 /// The storm that breaks it is stored in a file named after the case.
 fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
-    let (cases, acting) = (Cell::new(0_u32), Cell::new(0_u32));
+    let cases = Cell::new(0_u32);
+    let acting = Cell::new(0_u32);
     let protocol = format!(r#"{{ "{name}": {knobs} }}"#);
     let storms = choose_size(20, 60, 1_000) as u32;
     let result = runner(storms).run(&storm(), |storm| {

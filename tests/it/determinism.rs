@@ -75,7 +75,8 @@ fn watch(setup: Setup<Gossip>) -> Watch {
     let mut lines = Lines::default();
     let mut sim = Sim::new(setup, Deliveries::default()).watched_by(&mut lines);
     sim.run();
-    let (deliveries, digest) = (sim.witness().0.clone(), sim.digest());
+    let deliveries = sim.witness().0.clone();
+    let digest = sim.digest();
     drop(sim);
     Watch { deliveries, lines: lines.0, digest }
 }

@@ -23,7 +23,8 @@ fn flood(nodes: u32, retry: &str, fault: &str) -> String {
           "operations": [{{ "at": "1s", "client": 0, "node": "n0", "request": {{ "type": "broadcast", "message": 3 }} }}],
           "faults": [{fault}], "settle": "1s" }}"#
     );
-    let (scenario, values) = (read(of::<Flood>(), "tiny", &text).unwrap(), [Value::from(3)]);
+    let scenario = read(of::<Flood>(), "tiny", &text).unwrap();
+    let values = [Value::from(3)];
     let mut diagram = SequenceDiagram::new(&values);
     of::<Flood>().run(&scenario, None, Some(&mut diagram));
     // `expect!` removes the common indentation of all lines. A first line without indentation prevents that.
@@ -86,8 +87,8 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
                      { "at": "3s", "node": "n2", "request": { "type": "read", "key": 0 } }],
       "faults": [{ "at": "0s", "for": "2s", "fault": { "partition": [["n2"], ["rest"]] } },
                  { "at": "3.5s", "for": "100ms", "fault": { "pause": ["n0"] } }] }"#;
-    let (workspace, node) =
-        (Workspace::with("s.json", scenario), root().join("tests/fixtures/late_copies.py"));
+    let workspace = Workspace::with("s.json", scenario);
+    let node = root().join("tests/fixtures/late_copies.py");
     let output =
         workspace.run(["view", "s.json", "--svg", "s.svg", "--bin", node.to_str().unwrap(), "--virtual"]);
     let svg = workspace.read("s.svg");

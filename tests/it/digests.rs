@@ -103,7 +103,8 @@ fn run(protocol: &str, workload: &str, settings: &[(&str, &str)]) -> Run {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn runs_that_differ_have_different_digests() {
-    let (mut equal, mut different) = (0, 0);
+    let mut equal = 0;
+    let mut different = 0;
     for pair in 0..few_or_many(80, 2_000) {
         let mut draws = Key::new(pair, "pair").stream();
         let mut draw = |below: usize| draws.below(below as u64) as usize;

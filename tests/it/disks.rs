@@ -416,7 +416,8 @@ fn one_add(protocol: &dyn Protocol, compaction: Compaction) -> rumormill::scenar
 
 #[test]
 fn explore_crashes_between_syncs_and_with_each_mix_of_files_and_its_scenario_repeats_it() {
-    let (whole, mixed) = (of::<Compacting<false>>(), of::<Compacting<true>>());
+    let whole = of::<Compacting<false>>();
+    let mixed = of::<Compacting<true>>();
     for (protocol, compaction, fewest) in [
         (whole, Compaction::SnapshotFirst, None),
         (whole, Compaction::OneSync, None),
@@ -447,7 +448,8 @@ fn a_correct_log_survives_crashes_and_pauses_at_all_syncs_and_writes() {
 
 #[test]
 fn explore_says_if_there_are_too_many_mixes_of_files() {
-    let (protocol, bounds) = (of::<Compacting<true>>(), Bounds::new(1, [Kind::Crash]));
+    let protocol = of::<Compacting<true>>();
+    let bounds = Bounds::new(1, [Kind::Crash]);
     for (compaction, has_too_many) in [(Compaction::SnapshotFirst, false), (Compaction::ManyFiles, true)] {
         let results = explore(protocol, &one_add(protocol, compaction), &bounds);
         results.assert_survived();

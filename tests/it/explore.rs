@@ -178,7 +178,8 @@ fn by_brute_force(
         for set in level.values() {
             for ((at, from, to), count) in run(set).unwrap() {
                 for nth in 1..=count {
-                    let (from, to) = (rumormill::NodeId(from), rumormill::NodeId(to));
+                    let from = rumormill::NodeId(from);
+                    let to = rumormill::NodeId(to);
                     let lost = Deviation::Lose(Sent { from, to, at: Time::from_nanos(at), nth });
                     let more: Vec<Deviation> = set.iter().copied().chain([lost]).collect();
                     if !set.contains(&lost) && run(&more).is_some() {
@@ -201,10 +202,12 @@ fn sorted(set: &[Deviation]) -> Vec<String> {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn brute_force_finds_the_same_runs_of_small_scenarios() {
-    let (mut runs, seeds) = (0, few_or_many(30, 200));
+    let mut runs = 0;
+    let seeds = few_or_many(30, 200);
     for seed in 0..seeds {
         let mut draw = Key::new(seed, "scope").stream();
-        let (nodes, is_flood) = (2 + draw.below(3) as u32, draw.below(2) == 0);
+        let nodes = 2 + draw.below(3) as u32;
+        let is_flood = draw.below(2) == 0;
         let latency = 1 + draw.below(40);
         let protocol = match (is_flood, draw.below(2) == 0) {
             (true, true) => r#"{ "flood": {} }"#,
@@ -267,7 +270,8 @@ fn each_run_gets_the_verdict_of_the_command_run() {
     let scenario =
         base(of::<Gossip>(), &small_scenario::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, ""));
     let bounds = Bounds::new(2, Kind::ALL);
-    let (mut trials, mut failing) = (of::<Gossip>().trials(&scenario), 0);
+    let mut trials = of::<Gossip>().trials(&scenario);
+    let mut failing = 0;
     for set in
         [0, 1, 2].into_iter().flat_map(|deviations| explored_runs::<Gossip>(&scenario, &bounds, deviations))
     {

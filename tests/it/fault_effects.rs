@@ -95,7 +95,8 @@ fn values_need_not_reach_a_program_that_is_gone() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
-    let (node, gone) = (root().join("examples/broadcast.py"), format!("--set={GONE}"));
+    let node = root().join("examples/broadcast.py");
+    let gone = format!("--set={GONE}");
     let test = "test -w broadcast --virtual --node-count 3 --time-limit 2 --settle 2".split(' ');
     let output = Workspace::new().run(test.chain([&gone, "--bin", node.to_str().unwrap()]));
     assert!(output.contains("reached all nodes that stayed up") && !output.contains("never"), "{output:?}");

@@ -112,7 +112,8 @@ impl Case<'_> {
         let protocol = self.named.protocol;
         let base = read(protocol, "a test's scenario", &self.scenario());
         let base = base.unwrap_or_else(|misfit| panic!("{misfit}"));
-        let (effective, sent) = (AtomicU64::new(0), AtomicU64::new(0));
+        let effective = AtomicU64::new(0);
+        let sent = AtomicU64::new(0);
         let one = |seed| {
             let mut watch = Effects::default();
             let summary = protocol.run(&Scenario { seed, ..base.clone() }, None, Some(&mut watch));

@@ -96,6 +96,7 @@ fn batching_joins_values_into_one_message() {
     }
     // Each value once to the hub (except the values that clients sent to it), and one message per link for
     // each flush.
-    let (sent, handed) = (sent(Overlay::Star, 0, Some(10_000)), u64::from(ADDS / NODES) + 1);
+    let sent = sent(Overlay::Star, 0, Some(10_000));
+    let handed = u64::from(ADDS / NODES) + 1;
     assert_eq!(sent, u64::from(ADDS) - handed + u64::from(NODES - 1));
 }

@@ -135,7 +135,8 @@ fn a_program_for_another_system_is_named() {
     if skip_without(&[BASIC_TRACING]) {
         return;
     }
-    let (workspace, loader) = (Workspace::new(), b"/lib64/ld-linux-x86-64.so.2");
+    let workspace = Workspace::new();
+    let loader = b"/lib64/ld-linux-x86-64.so.2";
     let mut program = std::fs::read("/bin/true").unwrap();
     let place = program.windows(loader.len()).position(|part| part == loader).unwrap();
     program[place + loader.len() - 1] = b'9';
@@ -189,7 +190,8 @@ fn a_value_is_no_markup_in_an_exported_table() {
         "--export-csv",
         "csv",
     ]);
-    let (markdown, csv) = (workspace.read("md"), workspace.read("csv"));
+    let markdown = workspace.read("md");
+    let csv = workspace.read("csv");
     assert!(markdown.contains(r"| =\<b>\*a\*\|[b\](c)\\n\`d\` |"), "{markdown}");
     assert!(csv.contains("\n\"'=<b>"), "{csv}");
 }

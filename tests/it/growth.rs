@@ -32,7 +32,8 @@ fn assert_linear(count: usize, work: impl Fn(usize)) {
     let millis = |count| cpu_millis(|| work(count));
     let mut attempts = Vec::new();
     while attempts.len() < 5 {
-        let (few, many) = (millis(count).min(millis(count)), millis(8 * count));
+        let few = millis(count).min(millis(count));
+        let many = millis(8 * count);
         if many < 16.0 * few {
             return;
         }

@@ -294,7 +294,8 @@ fn json_and_page_have_the_evidence_and_keep_markup_as_text() {
     let workspace =
         Workspace::with("h", sequential(r#"0 write "<b>" -> ok; 0 write 2 -> ok; 7 read nil -> ok "<b>""#));
     let output = workspace.run(["judge", "h", "--json", "--html", "h.html"]);
-    let (json, page) = (output.json(), workspace.read("h.html"));
+    let json = output.json();
+    let page = workspace.read("h.html");
     assert_eq!((output.code, json["verdict"].as_str()), (FAIL, Some("fail")));
     assert_eq!(json["evidence"][0]["operations"][2]["client"], "c7");
     assert_eq!(json["lines"][2], serde_json::json!({ "operation": 2, "invoked": 5, "completed": 6 }));
@@ -329,8 +330,9 @@ fn a_trace_gets_the_verdict_and_the_problems_of_its_run() {
 fn a_violation_at_the_end_of_a_long_history_is_found() {
     let mut history = String::new();
     for round in 0..7_000 {
-        let (first, second, outcome) =
-            (2 * round, 2 * round + 1, if round % 50 == 0 { "info" } else { "ok" });
+        let first = 2 * round;
+        let second = 2 * round + 1;
+        let outcome = if round % 50 == 0 { "info" } else { "ok" };
         history += &edn(&format!(
             "0 invoke write {first}; 1 invoke write {second}; 0 ok write {first}; 1 {outcome} write {second};
              2 invoke read nil; 2 ok read {second}"

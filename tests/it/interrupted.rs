@@ -53,7 +53,8 @@ fn wait_for_work(child: &Child) {
 fn interrupt(child: Child, signal: Signal) -> (String, String) {
     send_signal(&child, signal);
     let Output { status, stdout, stderr } = child.wait_with_output().unwrap();
-    let (out, stderr) = (String::from_utf8(stdout).unwrap(), String::from_utf8(stderr).unwrap());
+    let out = String::from_utf8(stdout).unwrap();
+    let stderr = String::from_utf8(stderr).unwrap();
     assert_eq!(status.code(), Some(130), "{out}{stderr}");
     // A hunt that is not optimised begins with a note, and each hunt prints what it finds.
     let is_error = |line: &&str| !line.starts_with("note: ") && !line.starts_with("found in seed ");
@@ -85,7 +86,8 @@ fn a_signal_that_arrives_twice_counts_once() {
     send_signal(&child, Signal::TERM);
     send_signal(&child, Signal::TERM);
     let Output { status, stdout, stderr } = child.wait_with_output().unwrap();
-    let (out, stderr) = (String::from_utf8(stdout).unwrap(), String::from_utf8(stderr).unwrap());
+    let out = String::from_utf8(stdout).unwrap();
+    let stderr = String::from_utf8(stderr).unwrap();
     assert_eq!(status.code(), Some(130), "{out}{stderr}");
     assert!(
         stderr.contains("interrupted") && stderr.contains("are stored in kept") && out.contains("seeds"),

@@ -37,7 +37,8 @@ impl Server {
     }
 
     fn post(&self, path: &str, body: &Json) -> TcpStream {
-        let (body, length) = (body.to_string(), body.to_string().len());
+        let body = body.to_string();
+        let length = body.len();
         self.send(
             &format!("POST /TOKEN/{path} HTTP/1.1\nHost: HOST\nX-Token: TOKEN\nContent-Length: {length}"),
             &body,
@@ -57,7 +58,8 @@ impl Server {
 
     /// Saves the scenario, runs the command that comes with it, and returns the digest.
     fn saved_digest(&self, changes: &Json) -> Json {
-        let (saved, folder) = (self.call("save", changes), tempfile::tempdir().unwrap());
+        let saved = self.call("save", changes);
+        let folder = tempfile::tempdir().unwrap();
         let [name, text, command] = ["name", "text", "command"].map(|key| saved[key].as_str().unwrap());
         std::fs::write(folder.path().join(name), text).unwrap();
         // The command names a program by its path from the root.
@@ -133,7 +135,8 @@ fn requests_need_the_host_the_token_and_a_plain_form() {
     assert!(server.host.starts_with("127.0.0.1:"));
     assert_ne!(server.token, Server::start("two-losses").token);
     let _idle = TcpStream::connect(&server.host).unwrap();
-    let (post, wrong) = ("POST /TOKEN/run HTTP/1.1\nHost: HOST", "0".repeat(32));
+    let post = "POST /TOKEN/run HTTP/1.1\nHost: HOST";
+    let wrong = "0".repeat(32);
     for (expected, head) in [
         (403, "GET / HTTP/1.1\nHost: HOST"),
         (403, "GET // HTTP/1.1\nHost: HOST"),

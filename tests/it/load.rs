@@ -98,7 +98,8 @@ fn run_slow(answers_after: &str, workers: &str, more: &str) -> (Summary, Waiting
               "profile": "maelstrom", "concurrency": 4,
               "workload": {{ "unique-ids": {{ "rate": 1000, "time_limit": "10s", "workers": "{workers}" }} }}{more} }}"#
     );
-    let (protocol, mut waiting) = (of::<Slow>(), Waiting::default());
+    let protocol = of::<Slow>();
+    let mut waiting = Waiting::default();
     let scenario = read(protocol, "slow", &text).unwrap_or_else(|misfit| panic!("{misfit}"));
     let summary = protocol.run(&scenario, None, Some(&mut waiting));
     (summary, waiting)
@@ -146,7 +147,8 @@ fn a_closed_loop_run_is_the_same_with_explicit_operations() {
                 let protocol = protocols.find(name).unwrap().protocol;
                 let drawn = read(protocol, "closed", &text).unwrap_or_else(|misfit| panic!("{misfit}"));
                 let run = |scenario| protocol.run(scenario, None, None);
-                let (first, again) = (run(&drawn), run(&explicit(protocol, &drawn)));
+                let first = run(&drawn);
+                let again = run(&explicit(protocol, &drawn));
                 assert_eq!(first.digest, again.digest, "{name}, {workers}, seed {seed}");
                 assert!(first.counters.pace.unwrap().all_waited > Span::ZERO, "{name}: clients are busy");
             }

@@ -103,7 +103,9 @@ fn each_kind_of_untested_block_is_noticed() {
 /// Splits a line of shell into words, up to a pipe, a redirection, the end of the command or a comment.
 /// Returns `None` if a quote is open.
 fn words_of(line: &str) -> Option<Vec<String>> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut words = Vec::new();
+    let mut word = None::<String>;
+    let mut quote = None;
     let mut letters = line.chars();
     while let Some(letter) = letters.next() {
         match (quote, letter) {

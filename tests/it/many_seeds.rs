@@ -30,7 +30,8 @@ fn only_the_workload_is_required() {
 
 /// Returns the keys of a printed map in their order, each with its parent keys.
 fn keys(out: &str) -> Vec<String> {
-    let (mut keys, mut above): (Vec<String>, Vec<&str>) = (Vec::new(), Vec::new());
+    let mut keys: Vec<String> = Vec::new();
+    let mut above: Vec<&str> = Vec::new();
     let mut rest = out;
     while let Some(at) = rest.find(['{', '}', ':', '"']) {
         let (mark, after) = rest[at..].split_at(1);

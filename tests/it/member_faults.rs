@@ -49,7 +49,8 @@ fn nodes_come_and_go() {
         Some(Metric::Count(count)) => count,
         other => panic!("{other:?}"),
     };
-    let (often, rarely) = (crashes("5s"), crashes("60s"));
+    let often = crashes("5s");
+    let rarely = crashes("60s");
     assert!((15..90).contains(&often) && rarely < often / 2, "{often} and {rarely}");
 }
 

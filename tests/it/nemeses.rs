@@ -71,7 +71,8 @@ fn each_seed_draws_its_load_and_the_saved_scenario_has_the_values() {
     let text = r#"{ "name": "varied", "nodes": 2, "protocol": { "txn-list-append": {} }, "workload": { "txn-list-append": { "time_limit": "1s" } },
                     "load_ranges": { "concurrency": [2, 4], "rate": [5, 50], "key_count": [1, 3] } }"#;
     let scenario = read(protocol, "varied.json", text).unwrap();
-    let (mut clients, mut keys) = (BTreeSet::new(), BTreeSet::new());
+    let mut clients = BTreeSet::new();
+    let mut keys = BTreeSet::new();
     for seed in 0..30 {
         let varied = Scenario { seed, ..scenario.clone() };
         let saved = explicit(protocol, &varied);

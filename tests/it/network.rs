@@ -231,7 +231,8 @@ impl Case {
         let mut transcript = Transcript::default();
         let mut sim = Sim::new(self.0, ()).watched_by(&mut transcript);
         let stop = sim.run();
-        let (digest, counters) = (sim.digest(), sim.counters());
+        let digest = sim.digest();
+        let counters = sim.counters();
         let history = sim.history().iter();
         let outcomes = history
             .map(|it| format!("{} {} {}", it.client, outcome_name(&it.outcome), it.completed.at))
@@ -249,7 +250,8 @@ fn parse<T: FromStr>(text: &str) -> T {
 /// Creates a fault that lasts "from..to", or "from.." to the end of the storm.
 fn fault(interval: &str, kind: Value) -> Fault {
     let (from, to) = interval.split_once("..").expect("an interval");
-    let (at, lasts) = (parse(from), (!to.is_empty()).then(|| parse::<Time>(to) - parse(from)));
+    let at = parse(from);
+    let lasts = (!to.is_empty()).then(|| parse::<Time>(to) - parse(from));
     Fault { at, lasts, fault: serde_json::from_value(kind).expect("a fault") }
 }
 
@@ -278,7 +280,9 @@ fn parse_request(text: &str, turn: u32) -> Operation<Ask> {
         }
         _ => panic!("`{text}` asks nothing"),
     };
-    let (at, client, node) = (parse(words[0]), ClientId(client), parse(node));
+    let at = parse(words[0]);
+    let client = ClientId(client);
+    let node = parse(node);
     Operation { at, client, node, request, effect, phase: Phase::Storm }
 }
 
@@ -324,7 +328,8 @@ impl Finished {
         assert!(kinds.iter().all(|(kind, _)| KINDS.contains(kind)), "{kinds:?} are not all kinds of lines");
         let wanted = |line: &&str| {
             let mut words = line.split(' ').skip(1);
-            let (word, ends) = (words.next().unwrap_or(""), words.next().unwrap_or(""));
+            let word = words.next().unwrap_or("");
+            let ends = words.next().unwrap_or("");
             kinds.iter().any(|(kind, node)| word == *kind && ends.ends_with(node))
         };
         self.lines().filter(wanted).collect()
@@ -397,7 +402,9 @@ fn each_message_has_its_own_latency_within_the_bounds() {
         let case = Case::new(3).network(json!({ "latency": &latency }));
         let ran = case.requests("1s n0>n1 m1..m1000; 1s n0>n2 m1..m1000; 2s n0>n1 m1..m1000").run();
         let all = ran.latencies("1s", "n0>n1");
-        let (least, mean, most): (Span, Span, Span) = (parse(least), parse(mean), parse(most));
+        let least: Span = parse(least);
+        let mean: Span = parse(mean);
+        let most: Span = parse(most);
         assert!(all.len() == 1_000 && all.iter().all(|it| (least..=most).contains(it)), "{latency}: {all:?}");
         let ratio = all.iter().map(|it| it.as_secs_f64()).sum::<f64>() / 1e3 / mean.as_secs_f64();
         assert!((0.93..1.07).contains(&ratio), "{latency}: the mean is {ratio} times what it should be");
@@ -416,7 +423,8 @@ fn loss_is_decided_when_a_message_is_sent() {
         assert_eq!(ran.counters.lost + ran.counters.delivered, 1_000);
         ran.lines_of("drop").into_iter().map(str::to_owned).collect::<BTreeSet<String>>()
     };
-    let (few, more) = (lost(0.2), lost(0.4));
+    let few = lost(0.2);
+    let more = lost(0.4);
     assert!(
         (150..250).contains(&few.len()) && (340..460).contains(&more.len()),
         "{} {}",
@@ -438,7 +446,8 @@ fn each_copy_of_a_duplicate_has_its_own_latency() {
         let case = Case::new(2).network(json!({ "latency": latency, "duplicate": duplicate }));
         case.requests("1s n0>n1 m1..m1000").run()
     };
-    let (all, some) = (of(1.0), of(0.3).counters);
+    let all = of(1.0);
+    let some = of(0.3).counters;
     let latencies = all.latencies("1s", "n0>n1");
     assert_eq!((all.counters.sent, all.counters.duplicated, all.counters.delivered), (1_000, 1_000, 2_000));
     assert!(latencies.chunks(2).all(|twice| twice[0] != twice[1]), "{latencies:?}");
@@ -463,7 +472,8 @@ fn a_fifo_link_delays_only_messages_that_would_overtake() {
         let case = Case::new(3).network(json!({ "latency": latency, "order": order }));
         case.requests("1s n0>n1 m1..m50; 1.02s n0>n1 m51..m60; 1s n2>n1 m1..m50").run()
     };
-    let (any, fifo) = (of("any"), of("fifo"));
+    let any = of("any");
+    let fifo = of("fifo");
     for link in ["n0>n1", "n2>n1"] {
         assert!(!notes(&any.arrivals("1s", link)).is_sorted());
         let mut latest = Span::ZERO;
@@ -662,7 +672,8 @@ fn a_random_partition_depends_only_on_the_seed() {
     let whole = Members::all(9);
     let fewer = Members::all(9).without(&parse("n2..n3"));
     for kind in ["halves", "isolate-one", "minority-third", "bridge", "ring"] {
-        let (it, longer) = (json!({ "partition": kind }), fault("1s..", json!({ "partition": kind })));
+        let it = json!({ "partition": kind });
+        let longer = fault("1s..", json!({ "partition": kind }));
         let it = fault("1s..9s", it);
         let drawn = |seed| it.drawn(seed, &whole, 0).fault;
         assert_eq!(drawn(3), drawn(3), "{kind}");
@@ -1027,8 +1038,8 @@ fn pauses_and_crashes_can_overlap() {
         ("0s..5s", "2s..3s"),
         ("2s..3s", "0s..5s"),
     ] {
-        let (pause, crash) =
-            (fault(pause, json!({ "pause": ["n0"] })), fault(crash, json!({ "crash": ["n0"] })));
+        let pause = fault(pause, json!({ "pause": ["n0"] }));
+        let crash = fault(crash, json!({ "crash": ["n0"] }));
         for faults in [[&pause, &crash], [&crash, &pause]] {
             let case = Case::new(1).with(|setup| setup.faults = faults.map(Fault::clone).to_vec());
             let ran = case.requests("4.5s n0 count; 5s n0 count").run();
@@ -1056,7 +1067,8 @@ fn a_host_resumes_once_when_its_last_pause_ends() {
     for (one, other) in
         [("1s..2.5s", "2s..3s"), ("1s..2s", "2s..3s"), ("1s..3s", "2s..2.5s"), ("1s..3s", "2s..3s")]
     {
-        let (one, other) = (fault(one, json!({ "pause": ["n0"] })), fault(other, json!({ "pause": ["n0"] })));
+        let one = fault(one, json!({ "pause": ["n0"] }));
+        let other = fault(other, json!({ "pause": ["n0"] }));
         Case::new(1)
             .with(|setup| setup.faults = vec![one, other])
             .requests("1.5s n0 count")
@@ -1269,7 +1281,9 @@ fn with_random_faults() -> Case {
 fn a_run_is_determined_by_its_seed() {
     let crash = || fault("2s..4s", json!({ "crash": ["n1"] }));
     let case = |seed| with_random_faults().with(|setup| (setup.seed, setup.faults) = (seed, vec![crash()]));
-    let (one, same, other) = (case(1).run(), case(1).run(), case(2).run());
+    let one = case(1).run();
+    let same = case(1).run();
+    let other = case(2).run();
     assert!(one.counters.lost > 0 && one.counters.duplicated > 0 && one.counters.down > 0);
     assert!(one.lines().eq(same.lines()) && one.digest == same.digest && one.counters == same.counters);
     assert!(!one.lines().eq(other.lines()) && one.digest != other.digest);
@@ -1306,7 +1320,8 @@ fn a_partition_only_affects_messages_that_it_drops() {
 #[test]
 fn a_link_fault_does_not_change_later_messages() {
     let slow = json!({ "link": { "latency": { "constant": "3s" }, "loss": 0.5 } });
-    let (calm, ran) = (with_random_faults().run(), with_random_faults().fault("2s..4s", slow).run());
+    let calm = with_random_faults().run();
+    let ran = with_random_faults().fault("2s..4s", slow).run();
     let sent = |ran: &Finished, wanted: fn(Time) -> bool| {
         let mut arrivals = ran.transcript.arrivals.clone();
         arrivals.retain(|it| wanted(it.way.sent));

@@ -37,7 +37,8 @@ fn print_panics_that_reach_the_hook() {
     });
     _ = catch_unwind(|| panic!("after clusters"));
 
-    let (first, second) = (QuietPanics::begin(), QuietPanics::begin());
+    let first = QuietPanics::begin();
+    let second = QuietPanics::begin();
     drop(first);
     drop_a_cluster();
     _ = catch_node_panic(|| panic!("in a node"));

@@ -95,8 +95,8 @@ fn a_page_is_small() {
     for (run, min_events) in [("quickstart", 10_000), ("thousand-nodes", 100_000)] {
         let report = rumormill(workspace.path(), &["run", run, "--json", "--html", "page.html"]);
         let report: Json = serde_json::from_slice(&report.stdout).unwrap();
-        let (events, page) =
-            (report["figures"]["events"].as_u64().unwrap() as usize, read(workspace.path(), "page.html"));
+        let events = report["figures"]["events"].as_u64().unwrap() as usize;
+        let page = read(workspace.path(), "page.html");
         let bodies = data(&page, "bodies").len();
         assert!(
             events > min_events && page.len() - bodies < 4 * events + 130_000,
@@ -112,7 +112,8 @@ fn the_scripts_say_what_they_are_and_wrap_their_lines() {
     for folder in ["src/picture", "src/picture/script"] {
         let paths = std::fs::read_dir(root().join(folder)).unwrap().map(|entry| entry.unwrap().path());
         for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "js")) {
-            let (name, script) = (path.display(), std::fs::read_to_string(&path).unwrap());
+            let name = path.display();
+            let script = std::fs::read_to_string(&path).unwrap();
             assert!(script.starts_with("// "), "{name} does not say what it is");
             assert!(
                 script.lines().all(|line| line.chars().count() <= 150),
@@ -151,9 +152,11 @@ fn names_and_values_are_escaped() {
         rumormill(folder, &["view", &format!("{name}.json"), "--svg", &format!("{name}.svg")]);
         assert_well_formed(&read(folder, &format!("{name}.svg")));
     }
-    let (hostile, harmless) = (read(folder, "hostile.html"), read(folder, "harmless.html"));
+    let hostile = read(folder, "hostile.html");
+    let harmless = read(folder, "harmless.html");
     let before_script = |page: &'static str| page.split("<script nonce").next().unwrap();
-    let (hostile, harmless): (&str, &str) = (hostile.leak(), harmless.leak());
+    let hostile: &str = hostile.leak();
+    let harmless: &str = harmless.leak();
     assert_eq!(tags(before_script(hostile)), tags(before_script(harmless)));
     assert!(hostile.len() < harmless.len() + 20_000, "long values are truncated");
     for format in ["csv", "perfetto", "mermaid"] {
@@ -284,7 +287,8 @@ fn a_page_has_the_end_of_a_long_log_before_its_failure() {
         return;
     }
     let workspace = tempfile::tempdir().unwrap();
-    let (folder, program) = (workspace.path(), root().join("tests/fixtures/isolated_node.py"));
+    let folder = workspace.path();
+    let program = root().join("tests/fixtures/isolated_node.py");
     let test = "test -w g-counter --virtual --node-count 2 --time-limit 2 --rate 40 --html page.html --bin";
     let arguments: Vec<&str> =
         test.split(' ').chain([program.to_str().unwrap(), "--", "g-counter", "noisy"]).collect();
@@ -294,8 +298,8 @@ fn a_page_has_the_end_of_a_long_log_before_its_failure() {
     let [from, until, failure] =
         [&run["logPeriod"][0], &run["logPeriod"][1], &run["failure"]["at"]].map(Json::as_u64);
     assert!(Some(0) < from && from < failure && failure <= until, "{from:?}, {until:?}, {failure:?}");
-    let (deflated, mut columns) =
-        (base64::engine::general_purpose::STANDARD.decode(data(&page, "columns")).unwrap(), Vec::new());
+    let deflated = base64::engine::general_purpose::STANDARD.decode(data(&page, "columns")).unwrap();
+    let mut columns = Vec::new();
     flate2::read::DeflateDecoder::new(&deflated[..]).read_to_end(&mut columns).unwrap();
     assert!((400_000..560_000).contains(&columns.len()), "{} bytes", columns.len());
 }

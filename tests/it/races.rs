@@ -89,7 +89,8 @@ fn reads_can_see_half_a_transaction_if_writes_are_sent_one_by_one() {
     };
     for nodes in [2, 5] {
         for seed in 0..few_or_many(3, 20) {
-            let (halves, whole) = (run(seed, nodes, false, "maelstrom"), run(seed, nodes, true, "maelstrom"));
+            let halves = run(seed, nodes, false, "maelstrom");
+            let whole = run(seed, nodes, true, "maelstrom");
             let kind = halves.problems.first().map(|problem| problem.kind.as_ref());
             assert_eq!(kind, Some("G1b"), "{nodes} nodes, seed {seed}: {:?}", halves.rows);
             assert_eq!(whole.verdict, Verdict::Pass, "{nodes} nodes, seed {seed}: {:?}", whole.problems);

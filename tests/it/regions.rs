@@ -89,7 +89,9 @@ impl Observer for Lines {
         let (TraceEvent::Deliver(envelope, message) | TraceEvent::Drop(envelope, _, message)) = event else {
             return;
         };
-        let (mut line, src, dest) = (Vec::new(), envelope.src.to_string(), envelope.dst.to_string());
+        let mut line = Vec::new();
+        let src = envelope.src.to_string();
+        let dest = envelope.dst.to_string();
         write_line(
             &mut line,
             Envelope { src: &src, dest: &dest, in_reply_to: None, msg_id: 1 },

@@ -9,7 +9,9 @@ use support::{few_or_many, run_text};
 /// Returns the mean number of messages per operation, and the greatest median and maximum of stable latency
 /// in ms.
 fn figures(profile: &str, period: u64, faults: &str) -> (f64, u64, u64) {
-    let (mut messages, mut median, mut most) = (0.0, 0, 0);
+    let mut messages = 0.0;
+    let mut median = 0;
+    let mut most = 0;
     let seeds = few_or_many(8, 100);
     for seed in 0..seeds {
         let summary = run_text::<Relay>(&format!(

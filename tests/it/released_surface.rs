@@ -72,7 +72,8 @@ fn every_release_is_registered_completely() {
     }
     let modules = root().join("tests/released/4655519/crate/tests/released.rs");
     let modules = std::fs::read_to_string(modules).unwrap();
-    let (mut missing, mut count) = (Vec::new(), 0);
+    let mut missing = Vec::new();
+    let mut count = 0;
     for release in releases() {
         let name = release.file_name().unwrap().to_str().unwrap();
         let parts = if name == FIRST { &PARTS[..2] } else { &PARTS[..] };
@@ -119,8 +120,10 @@ fn entries(output: &BTreeSet<String>) -> BTreeSet<String> {
 
 /// Returns the entries of a list that today's program lacks, with the reasons.
 fn missing(list: &str, output: &BTreeSet<String>) -> Vec<String> {
-    let (mut options, scenarios) = (Options::current(), Scenarios::current());
-    let (mut missing, mut runs) = (Vec::new(), Vec::new());
+    let mut options = Options::current();
+    let scenarios = Scenarios::current();
+    let mut missing = Vec::new();
+    let mut runs = Vec::new();
     let skips_traced = list.contains(TRACED_OUTPUT) && skip_without(&[TRACING]);
     for entry in list.lines() {
         if skips_traced && entry.starts_with(TRACED_OUTPUT) {

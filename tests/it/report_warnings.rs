@@ -137,7 +137,8 @@ fn the_transcript_of_a_trace_equals_that_of_its_run() {
     workspace.run_verbose(["run", "five.json", "--trace", "t.jsonl"]);
     for window in [&[][..], &["--from", "1s", "--until", "1.1s"], &["--node", "n3"]] {
         let told = |file: &str| workspace.run(["replay", file].iter().chain(window)).stdout;
-        let (run, trace) = (told("five.json"), told("t.jsonl"));
+        let run = told("five.json");
+        let trace = told("t.jsonl");
         let lines = |text: &str| text.split_once("\n\n").unwrap().0.to_owned();
         assert!(lines(&run) == lines(&trace) && lines(&run).lines().count() > 3, "{trace}");
     }

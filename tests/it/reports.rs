@@ -162,7 +162,8 @@ impl Observer for Lines {
 
 #[test]
 fn counters_equal_the_number_of_events() {
-    let (mut pauses, mut answers) = (0, 0);
+    let mut pauses = 0;
+    let mut answers = 0;
     for (protocol, workload) in [("relay", "broadcast"), ("kv-g-counter", "g-counter")] {
         for seed in 0..few_or_many(10, 200) {
             let text = format!(
@@ -382,7 +383,8 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
         let file = if program == "node" { "node.js" } else { "node.py" };
         let command = "test -w echo --node-count 2 --time-limit 1 --virtual --log-net-send --bin";
         let one = || workspace.run_verbose(command.split(' ').chain([program, "--", file]));
-        let (output, again) = (one(), one());
+        let output = one();
+        let again = one();
         assert_eq!((output.code, output.digest()), (0, again.digest()), "{output:?}");
         assert!(output.stderr.contains(&format!("\"time\":{second}")), "{output:?}");
     }
@@ -405,8 +407,8 @@ fn a_report_says_why_maelstrom_differs() {
             "values.append(0)\nvalue = {first} if len(values) == 1 else 0\nnode.reply(msg, {reply}=value)"
         )
     };
-    let (read, generate) =
-        (first_is("-7", "type='read_ok', value"), first_is("'a'", "type='generate_ok', id"));
+    let read = first_is("-7", "type='read_ok', value");
+    let generate = first_is("'a'", "type='generate_ok', id");
     for (workload, operations, handlers, expected) in [
         (
             "lin-kv",

@@ -70,7 +70,8 @@ fn invalid_json_is_reported_with_line_and_advice() {
 fn a_trace_does_not_depend_on_its_encoding() {
     let workspace = Workspace::with("s.json", SCENARIO);
     run(&workspace, "run s.json --trace t.jsonl");
-    let (told, trace) = (run(&workspace, "replay t.jsonl"), workspace.read("t.jsonl"));
+    let told = run(&workspace, "replay t.jsonl");
+    let trace = workspace.read("t.jsonl");
     for (how, bytes) in encodings(&trace) {
         workspace.write("saved.jsonl", bytes);
         let output = run(&workspace, "replay saved.jsonl");

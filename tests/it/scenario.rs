@@ -192,7 +192,8 @@ fn explicit_operations_replace_only_the_random_ones() {
         .filter(|operation| operation.phase == Phase::Storm)
         .map(|operation| {
             let body = operation.request.body();
-            let (client, nanos) = (operation.client.0, operation.at.as_nanos());
+            let client = operation.client.0;
+            let nanos = operation.at.as_nanos();
             format!(
                 r#"{{"at": "{nanos}ns", "client": {client}, "node": "{}", "request": {body}}}"#,
                 operation.node

@@ -134,7 +134,8 @@ fn all_candidates_are_valid_scenarios() {
     for seed in 0..choose_size(4, 15, 100) {
         let begun =
             explicit(gossip, &read(gossip, "full of names", &scenario_with_node_references(seed)).unwrap());
-        let (mut shrinker, mut answers) = (Shrinker::new(begun), Key::new(seed, "answers").stream());
+        let mut shrinker = Shrinker::new(begun);
+        let mut answers = Key::new(seed, "answers").stream();
         while let Some(candidate) = shrinker.candidate() {
             let text = candidate.concise();
             let written =
@@ -155,7 +156,8 @@ const WITHOUT_REPAIR: &str = r#""gossip": { "fanout": 1, "anti_entropy": null }"
 #[test]
 #[ignore = "slow without the optimiser"]
 fn the_fingerprint_keeps_the_reason_of_the_failure() {
-    let (gossip, mut slipped) = (of::<Gossip>(), 0);
+    let gossip = of::<Gossip>();
+    let mut slipped = 0;
     let seeds = few_or_many(10, 50);
     for seed in 0..seeds {
         let failing = gossip_storm(WITHOUT_REPAIR, 5, seed);

@@ -12,7 +12,9 @@ pub mod targets;
 pub fn run(name: &str, patience: Duration, first: u64) -> ExitCode {
     let (_, target) =
         targets::ALL.iter().find(|(other, _)| *other == name).expect("clap has checked the name");
-    let (began, mut seed, mut taken) = (Instant::now(), first, 0);
+    let began = Instant::now();
+    let mut seed = first;
+    let mut taken = 0;
     while began.elapsed() < patience {
         match std::panic::catch_unwind(|| target(seed)) {
             Ok(well) => taken += u64::from(well == targets::Input::Taken),

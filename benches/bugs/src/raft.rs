@@ -166,7 +166,8 @@ impl Node for Raft {
         if self.is_leader() {
             return self.replicate(ctx);
         }
-        let (term, length) = (self.disk.term + 1, self.disk.log.len());
+        let term = self.disk.term + 1;
+        let length = self.disk.log.len();
         (self.disk.term, self.disk.vote) = (term, Some(ctx.me()));
         self.role = Role::Candidate(BTreeSet::from([ctx.me()]));
         ctx.sync(&self.disk);
@@ -181,7 +182,8 @@ impl Node for Raft {
     }
 
     fn invariants() -> Invariants<Self> {
-        let (mut leaders, mut committed) = (BTreeMap::new(), BTreeMap::new());
+        let mut leaders = BTreeMap::new();
+        let mut committed = BTreeMap::new();
         Invariants::<Self>::new()
             .always("a term has at most one leader", move |view| {
                 let mut current = view.nodes().filter(|(_, node)| node.is_leader());
@@ -251,7 +253,8 @@ impl Raft {
         let Role::Leader(peers) = &self.role else { return };
         for (id, &Progress { next: start, .. }) in peers {
             let entries = self.disk.log.iter().skip(start).take(MAX_BATCH).cloned().collect();
-            let (term, previous_term) = (self.disk.term, self.term_before(start));
+            let term = self.disk.term;
+            let previous_term = self.term_before(start);
             ctx.send(*id, Message::Append { term, start, previous_term, entries, commit: self.commit });
         }
         ctx.set_timer((), ms(50));

@@ -210,7 +210,8 @@ pub struct Times {
 impl Times {
     /// Collects the durations of some items. `None` stands for an item that never finished.
     pub fn new(name: &'static str, times: impl IntoIterator<Item = Option<Span>>) -> Times {
-        let (mut finished, mut unfinished) = (Vec::new(), 0);
+        let mut finished = Vec::new();
+        let mut unfinished = 0;
         for time in times {
             unfinished += usize::from(time.is_none());
             finished.extend(time);

@@ -107,7 +107,8 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     let nodes = setting.nodes as f64;
     // Track both counts, because `nodes - uninformed` would lose precision: an `f64` cannot distinguish 2^60
     // from 2^60 - 1.
-    let (mut informed, mut uninformed) = (1.0, nodes - 1.0);
+    let mut informed = 1.0;
+    let mut uninformed = nodes - 1.0;
     let computed_rounds = rounds.min(1_000_000);
     for _ in 0..computed_rounds {
         let moments = model.after_round(informed, uninformed);
@@ -132,7 +133,8 @@ mod tests {
     /// Compares an approximation with the exact answer.
     /// Returns the relative errors of `per_node_miss` and `p_not_all`.
     fn relative_errors(setting: &Setting) -> (f64, f64) {
-        let (exact, approximate) = (exact::answer(setting).unwrap(), answer(setting).unwrap());
+        let exact = exact::answer(setting).unwrap();
+        let approximate = answer(setting).unwrap();
         let Method::Approximate { error_bound } = approximate.method else { panic!("{approximate:?}") };
         assert!((approximate.p_not_all - exact.p_not_all).abs() <= error_bound, "{setting:?}");
         assert!((approximate.per_node_miss - exact.per_node_miss).abs() <= error_bound, "{setting:?}");
@@ -141,7 +143,8 @@ mod tests {
         };
         assert_close(approximate.expected_messages, exact.expected_messages, 1e-6);
         assert_close(approximate.var_informed, exact.var_informed, 1e-3);
-        let (a, b) = (approximate.rounds_to_all.unwrap(), exact.rounds_to_all.unwrap());
+        let a = approximate.rounds_to_all.unwrap();
+        let b = exact.rounds_to_all.unwrap();
         assert_close(a.mean, b.mean, 1e-4);
         assert_close(a.variance, b.variance, 1e-3);
         assert_eq!((a.p50, a.p90, a.p99), (b.p50, b.p90, b.p99), "{setting:?}");

@@ -49,7 +49,8 @@ impl Moments {
 
     /// Adds several occurrences of `value` to the sample.
     pub fn add_repeated(&mut self, value: u64, occurrences: u64) {
-        let (value, weight) = (u128::from(value), u128::from(occurrences));
+        let value = u128::from(value);
+        let weight = u128::from(occurrences);
         self.count += occurrences;
         self.sum += value * weight;
         self.sum_of_squares += value * value * weight;
@@ -74,7 +75,8 @@ impl Moments {
     /// cancellation. Then subtracts `remainder^2 / count` to get the squared deviations from the exact mean.
     fn standard_error(self) -> f64 {
         let count = u128::from(self.count);
-        let (floor, remainder) = (self.sum / count, self.sum % count);
+        let floor = self.sum / count;
+        let remainder = self.sum % count;
         let squares_about_floor = self.sum_of_squares - floor * self.sum - floor * remainder;
         let squares_about_mean =
             squares_about_floor as f64 - remainder as f64 * remainder as f64 / count as f64;

@@ -61,7 +61,8 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
         return Ok(with_fanout(peer_count));
     }
     let max_miss = max_failure(target);
-    let (mut low, mut high) = (0, peer_count);
+    let mut low = 0;
+    let mut high = peer_count;
     while high - low > 1 {
         let middle = low + (high - low) / 2;
         match miss(nodes, middle, rounds) <= max_miss {
@@ -138,7 +139,8 @@ mod tests {
         let expected = libm::exp(-2_147_483_648.0e-12 * (1.0 + 0.5e-12));
         assert!((miss(1_000_000_000_001, 1, 1 << 31) / expected - 1.0).abs() < 1e-15);
         // Both ways to compute the power agree at the threshold of 1,000 rounds.
-        let (below, above) = (miss(100_001, 3, 999), miss(100_001, 3, 1_000));
+        let below = miss(100_001, 3, 999);
+        let above = miss(100_001, 3, 1_000);
         assert!((above / below / (1.0 - 3e-5) - 1.0).abs() < 1e-12);
     }
 }

@@ -77,7 +77,8 @@ pub fn min_fanout_within(
         return Err(reason);
     }
     // Exponential search, then binary search. Invariant: `low` misses the target, and `high` reaches it.
-    let (mut low, mut step) = (0, 1);
+    let mut low = 0;
+    let mut step = 1;
     let mut high = loop {
         let next = max_fanout.min(low + step);
         if search.reaches_target(next)? {

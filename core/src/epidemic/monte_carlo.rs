@@ -399,7 +399,8 @@ mod tests {
             for (nodes, fanout, loss) in [(25, 3, 0.0), (130, 2, 0.1), (65, 40, 0.97)] {
                 let result = trials(&setting(mode, nodes, fanout, Some(4), loss), 50, 9).unwrap();
                 let digest = crate::base::hash::hash_of(&result.histogram);
-                let (informed, messages) = (result.informed.mean, result.messages.mean);
+                let informed = result.informed.mean;
+                let messages = result.messages.mean;
                 golden += &format!("{mode:?} {nodes}: {informed} {messages} {digest:016x}\n");
             }
         }

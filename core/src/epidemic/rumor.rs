@@ -85,7 +85,8 @@ impl Mongering {
         let key = Key::new(seed, "rumor");
         const CHUNK_COUNT: usize = 256;
         let run_chunk = |_: &mut (), first_trial: u64| {
-            let (mut sites, mut sums) = (Sites::default(), MongeringSums::default());
+            let mut sites = Sites::default();
+            let mut sums = MongeringSums::default();
             for trial in (first_trial..count).step_by(CHUNK_COUNT) {
                 sites.run_trial(self, &mut key.with(trial).stream(), &mut sums);
             }
@@ -161,7 +162,9 @@ impl Sites {
             self.newly_informed.push(0);
             self.end_cycle();
         }
-        let (mut cycle, mut last_cycle, mut messages) = (0_u64, 0, 0);
+        let mut cycle = 0_u64;
+        let mut last_cycle = 0;
+        let mut messages = 0;
         while !self.infective.is_empty() {
             cycle += 1;
             messages += match mongering.direction {

@@ -46,7 +46,8 @@ fn field_names(versions: &[Json]) -> Option<BTreeSet<&String>> {
 /// If a file is a list that has only grown since its sync, returns its synced length and its new entries with
 /// the old ones.
 fn torn_append<'a>(synced: Option<&Json>, new: Option<&'a Json>) -> Option<(usize, &'a [Json])> {
-    let (synced, new) = (synced?.as_array()?, new?.as_array()?);
+    let synced = synced?.as_array()?;
+    let new = new?.as_array()?;
     (new.len() > synced.len() && new.starts_with(synced)).then_some((synced.len(), new))
 }
 

@@ -355,7 +355,8 @@ mod tests {
 
     /// Delivers messages between two nodes until neither sends another one. Returns the messages.
     fn run_exchange(nodes: &mut [Solo<PnCounter>; 2], mut effects: Vec<EffectOf<PnCounter>>) -> String {
-        let (mut transcript, mut to) = (String::new(), 1);
+        let mut transcript = String::new();
+        let mut to = 1;
         while let Some(Effect::Send(_, message)) =
             effects.into_iter().find(|effect| matches!(effect, Effect::Send(..)))
         {

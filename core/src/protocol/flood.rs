@@ -342,7 +342,8 @@ impl Flood {
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
         let in_flight = self.unacked.queue_for(peer);
-        let (now, disk) = (ctx.now(), self.durable.disk.nonce());
+        let now = ctx.now();
+        let disk = self.durable.disk.nonce();
         let min_age = Span::from_nanos(retry.as_nanos() / 2);
         let mut merged: Vec<(Vec<u64>, Vec<Told>)> = Vec::new();
         let mut bytes_left = 0;
@@ -380,7 +381,8 @@ impl Flood {
     fn start_recovery(&mut self, ctx: &mut Context<'_, Flood>) {
         // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would
         // round larger numbers.
-        let (nonce, first_seq) = (ctx.rng().next_word() >> 11, ctx.rng().next_word() >> 12);
+        let nonce = ctx.rng().next_word() >> 11;
+        let first_seq = ctx.rng().next_word() >> 12;
         self.next_seq = first_seq;
         self.durable.disk = match self.durable.disk {
             Disk::Blank if ctx.now() == Time::ZERO => Disk::Complete(nonce),

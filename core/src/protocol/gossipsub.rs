@@ -220,7 +220,8 @@ impl GossipSub {
     /// Handles a copy of a value.
     /// If the value is new, tells the mesh to send no further copies, and starts validating the value.
     fn receive(&mut self, from: NodeId, value: Value, hops: u32, route: Route, ctx: &mut Ctx<'_>) {
-        let (id, config) = (fingerprint(&value), ctx.config());
+        let id = fingerprint(&value);
+        let config = ctx.config();
         self.cache.entry(id).add_holder(from);
         if self.has_received(id) {
             return ctx.emit(Event::Redundant { value });

@@ -181,7 +181,8 @@ impl Node for Heartbeat {
         if self.disk.has_left {
             return;
         }
-        let (me, now) = (ctx.me(), ctx.now());
+        let me = ctx.me();
+        let now = ctx.now();
         for (node, counter) in (0..).map(NodeId).zip(counters).take(self.peers.len()) {
             if node == me {
                 // If this node has lost its disk, its peers know a higher counter for it.
@@ -211,7 +212,9 @@ impl Node for Heartbeat {
     }
 
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
-        let (me, now, config) = (ctx.me(), ctx.now(), ctx.config());
+        let me = ctx.me();
+        let now = ctx.now();
+        let config = ctx.config();
         self.counter = self.counter.saturating_add(1);
         // Reserve more counters on disk before they run out, so that no counter is used again after a
         // restart.

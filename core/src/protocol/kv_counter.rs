@@ -158,7 +158,8 @@ impl<D: Deltas> KvCounter<D> {
     /// Sends the compare-and-swap that adds the batch in flight to this node's stored sum.
     fn send_update(&mut self, ctx: &mut Context<'_, Self>) {
         let to_value = |sum| Value::from_serialize(&sum).expect("numbers are JSON");
-        let (from, to) = (to_value(self.own_sum), to_value(self.updated_sum()));
+        let from = to_value(self.own_sum);
+        let to = to_value(self.updated_sum());
         ctx.ask(Service::SeqKv, UPDATE, Ask::Cas { key: sum_key(ctx.me()), from, to, create: true });
     }
 
@@ -294,7 +295,8 @@ mod tests {
         }
 
         fn settle(&mut self, node: usize, effects: Vec<EffectOf<KvPnCounter>>) -> Vec<Response> {
-            let (mut effects, mut replies) = (std::collections::VecDeque::from(effects), Vec::new());
+            let mut effects = std::collections::VecDeque::from(effects);
+            let mut replies = Vec::new();
             while let Some(effect) = effects.pop_front() {
                 match effect {
                     Effect::Ask(Service::SeqKv, id, ask) => {

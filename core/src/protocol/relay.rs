@@ -208,7 +208,8 @@ impl Node for Relay {
     fn start(config: &Config, mut durable: Durable, ctx: &mut Context<'_, Relay>) -> Relay {
         // The nonce and all query ids stay below 2^53, because JSON readers that use floats would round
         // larger numbers.
-        let (nonce, next_query_id) = (ctx.rng().next_word() >> 11, ctx.rng().next_word() >> 12);
+        let nonce = ctx.rng().next_word() >> 11;
+        let next_query_id = ctx.rng().next_word() >> 12;
         let disk = *durable.disk.get_or_insert(nonce);
         let mut node = Relay {
             config: config.clone(),

@@ -319,7 +319,8 @@ impl<S: Store> Logger<S> {
             entry.jobs.truncate(entry.jobs.len() / 2);
         };
         let index = self.next_index + gap;
-        let (key, from) = (Value::from(index as i64), Value::parse("null").expect("null is a value"));
+        let key = Value::from(index as i64);
+        let from = Value::parse("null").expect("null is a value");
         ctx.ask(Service::LinKv, index, Ask::Cas { key, from, to, create: true });
         self.in_flight = LogAccess::Write(entry);
     }

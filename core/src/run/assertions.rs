@@ -76,7 +76,8 @@ fn check_seeds(
     let _quiet = QuietThread::begin();
     scenario.seed = seeds.start;
     check_scenario(protocol, &scenario)?;
-    let (mut unknown, mut warned) = (SeedCount::default(), SeedCount::default());
+    let mut unknown = SeedCount::default();
+    let mut warned = SeedCount::default();
     for seed in seeds.clone() {
         scenario.seed = seed;
         let summary = protocol.run_without_digest(&scenario);

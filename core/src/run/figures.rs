@@ -161,7 +161,8 @@ pub(super) const ALL_WARNINGS: Figure = Figure::count(
 pub const METRICS: &[Figure] = &{
     const MEASURED: usize = FIGURES.len() + BYTE_FIGURES.len();
     // The last two entries are `WARNINGS` and `ALL_WARNINGS`. The loop overwrites all others.
-    let (mut figures, mut i) = ([WARNINGS; MEASURED + 2], 0);
+    let mut figures = [WARNINGS; MEASURED + 2];
+    let mut i = 0;
     while i < MEASURED {
         figures[i] = if i < FIGURES.len() { FIGURES[i].0 } else { BYTE_FIGURES[i - FIGURES.len()].0 };
         i += 1;
@@ -217,7 +218,8 @@ impl Summary {
 fn describe_traffic(rates: &ByteRates, bytes: &ByteTotals, regions: &[&str], seconds: f64) -> String {
     let mut row =
         rates.per_value.map_or(String::new(), |bytes| format!("{} per value; ", format_bytes(bytes)));
-    let (per_node, busiest) = (format_bytes(rates.per_node), format_bytes(rates.busiest_node));
+    let per_node = format_bytes(rates.per_node);
+    let busiest = format_bytes(rates.busiest_node);
     row += &format!("{per_node}/s per node, {busiest}/s in and out at the busiest");
     if let Some(rate) = rates.between_regions {
         row += &format!("; {}/s between regions", format_bytes(rate));

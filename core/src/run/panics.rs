@@ -57,7 +57,8 @@ impl RunEnd<'_> {
                 Some(Problem::new(ProblemKind::NotSerializable, error.to_string()))
             }
             Err(panic) => {
-                let (message, time) = (panic_message(&*panic), format_time(self.now));
+                let message = panic_message(&*panic);
+                let time = format_time(self.now);
                 let location = PANICKED_AT.take();
                 let at = location.as_ref().map_or_else(String::new, |location| format!(" at {location}"));
                 let detail = format!("{message}{}{at}", if location.is_some() { "," } else { "" });

@@ -315,7 +315,8 @@ fn check_cluster(
     let setback = follow_plan(shape, past, scenario, &mut rounds).err();
     // Warnings are alike if the check has ended in the same way.
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
-    let (mut recovery, mut warning) = (Recovery::default(), rounds.describe_silence());
+    let mut recovery = Recovery::default();
+    let mut warning = rounds.describe_silence();
     // The judges of workloads with a final request expect no write after it.
     let judged = if shape.read_count == 0 { Ok(Vec::new()) } else { cluster.judge_again(past) };
     recovery.undecided = judged.as_ref().err().cloned();

@@ -375,7 +375,8 @@ fn first_failing(candidates: &[Scenario], fails: impl Fn(&Scenario) -> bool + Sy
 /// If a candidate still fails in this version, its faults are not the cause.
 /// Removing nodes may have split its topology, for example.
 pub fn without_faults(scenario: &Scenario) -> Scenario {
-    let (loss, duplicate) = (Chance::NEVER, Chance::NEVER);
+    let loss = Chance::NEVER;
+    let duplicate = Chance::NEVER;
     let network = NetworkConfig { loss, duplicate, links: Vec::new(), ..scenario.network.clone() };
     Scenario { faults: Vec::new(), deviations: Vec::new(), network, ..scenario.clone() }
 }

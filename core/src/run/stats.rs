@@ -82,7 +82,8 @@ fn is_informative(reason: &Reason) -> bool {
 impl Stats {
     pub(super) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> Stats {
         let mut stats = Stats { final_answers: FinalAnswers::from_history::<W>(history), ..Stats::default() };
-        let (mut load_reads, mut load_writes) = (ResponseCounts::default(), ResponseCounts::default());
+        let mut load_reads = ResponseCounts::default();
+        let mut load_writes = ResponseCounts::default();
         for Entry { request, outcome, phase, .. } in history {
             let is_read = W::is_read(request);
             stats.all.add::<W>(outcome);
@@ -147,7 +148,8 @@ impl Stats {
         let kinds = self.by_f.iter().map(|(name, counts)| {
             let suffix =
                 |count: u64, word: &str| if count > 0 { format!(", {count} {word}") } else { String::new() };
-            let (fail, info) = (suffix(counts.fail_count, "fail"), suffix(counts.info_count, "info"));
+            let fail = suffix(counts.fail_count, "fail");
+            let info = suffix(counts.info_count, "info");
             format!("{name} {} ok{fail}{info}", counts.ok_count)
         });
         format!("{} (availability {:.3})", kinds.collect::<Vec<_>>().join("; "), self.availability().as_f64())
@@ -162,7 +164,8 @@ mod tests {
 
     #[test]
     fn errors_count_as_info_only_where_they_do_in_maelstrom() {
-        let (mut set, mut broadcast) = (Tallies::default(), Tallies::default());
+        let mut set = Tallies::default();
+        let mut broadcast = Tallies::default();
         set.add::<GSet>(&Outcome::Fail(Reason::TimedOut));
         broadcast.add::<Broadcast>(&Outcome::Fail(Reason::TimedOut));
         assert_eq!((set.fail_count, set.info_count), (0, 1));

@@ -188,7 +188,8 @@ impl fmt::Debug for Storm {
             return write!(f, "a run that fails. {failure}");
         }
         let file = ScenarioText::new(scenario.to_concise_json());
-        let (test, explanation) = (file.property_test(&node_type()), explain(*protocol, scenario, &summary));
+        let test = file.property_test(&node_type());
+        let explanation = explain(*protocol, scenario, &summary);
         write!(f, "a run in which the judge finds no failure. {test}\n{explanation}\n{}", file.save(&[VIEW]))
     }
 }

@@ -153,7 +153,8 @@ impl Summary {
     pub(crate) fn set_disk_counters(&mut self, disk: DiskCounters) {
         self.disk = disk;
         if disk != DiskCounters::default() {
-            let (syncs, crashes) = (format_count(disk.syncs, "sync"), disk.lossy_crashes);
+            let syncs = format_count(disk.syncs, "sync");
+            let crashes = disk.lossy_crashes;
             self.rows.push(("disks", format!("{syncs}; crashes that lost unsynced writes: {crashes}")));
         }
     }
@@ -290,7 +291,8 @@ pub fn summarize_excusing<W: Workload>(
         excused.remove(&entry.node);
     }
 
-    let (mut masked_history, mut wrong_answers) = (Cow::Borrowed(history), Vec::new());
+    let mut masked_history = Cow::Borrowed(history);
+    let mut wrong_answers = Vec::new();
     for (index, entry) in history.iter().enumerate() {
         if let Some(response) = response_of_wrong_type::<W>(entry) {
             wrong_answers
@@ -322,8 +324,8 @@ pub fn summarize_excusing<W: Workload>(
         stats: Stats::from_history::<W>(&masked_history),
         last_update: collector.last_news(),
     };
-    let (mut summary, ended) =
-        (result.into_summary(run_context.members.present_count(), counters), run_context.ended);
+    let mut summary = result.into_summary(run_context.members.present_count(), counters);
+    let ended = run_context.ended;
     if !excused.is_empty() && !history.is_empty() {
         summary.stats.final_answers.excuse_unused(run_context);
     }

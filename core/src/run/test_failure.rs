@@ -45,7 +45,8 @@ pub(super) fn describe_failure(
     let expect = Expect { bounds: bounds.collect(), ..Expect::default() };
     let failing = Scenario { expect, ..scenario.clone() };
     let file = ScenarioText::new(failing.to_concise_json());
-    let (test, explanation) = (file.regression_test(node_type), explain(protocol, scenario, summary));
+    let test = file.regression_test(node_type);
+    let explanation = explain(protocol, scenario, summary);
     let needs = list_needed_variation(protocol, scenario, summary);
     let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
 
@@ -131,7 +132,8 @@ impl ScenarioText {
 
     /// Returns a test that fails as long as the run does, with a line that introduces it.
     pub(super) fn regression_test(&self, node_type: &str) -> String {
-        let (name, literal) = (&self.name, self.to_literal());
+        let name = &self.name;
+        let literal = self.to_literal();
         format!(
             "This test repeats the run, and fails until the bug is fixed:\n\n\
              #[test]\nfn {name}() {{\n    rumormill::run::assert_fixed::<{node_type}>({literal});\n}}\n"
@@ -142,7 +144,8 @@ impl ScenarioText {
     /// Its body is missing, so it does not compile: an empty test would pass.
     #[cfg(any(test, feature = "proptest"))]
     pub(super) fn property_test(&self, node_type: &str) -> String {
-        let (name, literal) = (&self.name, self.to_literal());
+        let name = &self.name;
+        let literal = self.to_literal();
         format!(
             "Only your property can tell whether this run is wrong. To keep the run as a test:\n\n\
              proptest! {{\n    #[test]\n    \

@@ -125,7 +125,8 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     };
     let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
     let (mut summary, recovery) = if scenario.measures_bytes() {
-        let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);
+        let regions = setup.network.regions.clone();
+        let value_sizes = setup.value_sizes;
         let sim = with_driver(build_sim(scenario, setup, &supervision, detail.has_digest()), driver);
         let mut traffic = Traffic::new(scenario.nodes, regions, of_run).with_value_sizes(value_sizes);
         let run = run_to_end(sim, scenario, Some(&mut traffic));
@@ -761,8 +762,8 @@ mod tests {
                      "nemesis": {{ "interval": "700ms", "kinds": ["partition", "crash"] }} }}"#
             );
             let scenario = read(protocol, "x", &text).unwrap();
-            let (mut full, partial) =
-                (protocol.run(&scenario, None, None), protocol.run_without_digest(&scenario));
+            let mut full = protocol.run(&scenario, None, None);
+            let partial = protocol.run_without_digest(&scenario);
             assert!(full.digest != Digest::NONE && full.counters.events > 100);
             full.digest = Digest::NONE;
             assert_eq!(format!("{full:?}"), format!("{partial:?}"));

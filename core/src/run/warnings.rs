@@ -164,11 +164,14 @@ impl fmt::Display for Warning<'_> {
                 write!(f, "the nemesis injected no faults: {timing}. {}", timing.advice())
             }
             Warning::NoFaultsOfKind { kind, timing } => {
-                let (name, advice) = (name_of(kind), timing.advice());
+                let name = name_of(kind);
+                let advice = timing.advice();
                 write!(f, "the nemesis injected no {name} faults: {timing}. {advice}")
             }
             Warning::EndedBeforeFaults { ended, first_fault, timing } => {
-                let (ended, first, advice) = (format_time(ended), format_time(first_fault), timing.advice());
+                let ended = format_time(ended);
+                let first = format_time(first_fault);
+                let advice = timing.advice();
                 write!(f, "the run ended at {ended}, before the first fault at {first}. {advice}")
             }
             Warning::IneffectiveKind { kind, count, cause } => {
@@ -287,7 +290,9 @@ impl Summary {
     /// Returns the warnings about faults without effect, and how many of them the figure `warnings` does not
     /// count.
     fn fault_warnings(&self, scenario: &Scenario) -> (Vec<Warning<'static>>, u64) {
-        let (mut warnings, mut newer_count, mut nemesis_faults) = (Vec::new(), 0, Vec::new());
+        let mut warnings = Vec::new();
+        let mut newer_count = 0;
+        let mut nemesis_faults = Vec::new();
         for (index, (fault, effect)) in self.faults.iter().zip(fault_effects(self, scenario)).enumerate() {
             let cause = match effect {
                 // A fault that a failure has cut short needs no advice.

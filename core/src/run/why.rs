@@ -164,7 +164,8 @@ pub fn why_on_threads<F: FnMut(Reseed) -> ReplayOutcome>(
             let seeds = derive_seeds(seed, from).take(budget.samples as usize);
             let outcomes = pool.run_all(seeds.map(|seed| Reseed { from, seed }), stop, &mut replay)?;
             let count = |kind| outcomes.iter().filter(|outcome| **outcome == kind).count() as u32;
-            let (same, other) = (count(ReplayOutcome::Same), count(ReplayOutcome::Other));
+            let same = count(ReplayOutcome::Same);
+            let other = count(ReplayOutcome::Other);
             Some(Point { from, same, other, samples: budget.samples })
         };
         search(instants, budget, measure, on_point)
@@ -241,7 +242,8 @@ fn bisect_steepest_step(
     while high_index - low_index > 1 {
         let (middle_index, middle) = measure(low_index.midpoint(high_index))?;
         points.push((middle_index, middle));
-        let (rise_before, rise_after) = (rise(low, middle), rise(middle, high));
+        let rise_before = rise(low, middle);
+        let rise_after = rise(middle, high);
         if 2 * rise_before.max(rise_after) < total_rise {
             break;
         } else if rise_after >= rise_before {
@@ -325,7 +327,8 @@ mod tests {
     fn a_stopped_search_has_reported_the_measured_points() {
         let instants = Instants((0..100).map(at_secs).collect());
         let budget = SearchBudget { samples: 40, grid: 10, jobs: 2 };
-        let (stop, mut measured) = (AtomicBool::new(false), Vec::new());
+        let stop = AtomicBool::new(false);
+        let mut measured = Vec::new();
         let on_point = |point: &Point| {
             measured.push(point.from);
             stop.store(measured.len() == 3, Ordering::Relaxed);

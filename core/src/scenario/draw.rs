@@ -132,7 +132,8 @@ impl Scenario {
         }
         operations.retain(|operation| members.contains(operation.node));
         if let Some(request) = W::final_request() {
-            let (effect, phase) = (read_or_write::<W>(&request), Phase::Final);
+            let effect = read_or_write::<W>(&request);
+            let phase = Phase::Final;
             for (at, client, node) in
                 self.schedule_final_reads(&members.without(inner), storm_end + self.settle)
             {
@@ -202,7 +203,8 @@ impl Scenario {
         // Absent nodes are shuffled too, so that removing a node does not change the order of the others.
         let mut order: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
         Key::new(self.seed, "final").stream().shuffle(&mut order);
-        let (down, mut reads) = (self.permanently_down(), Vec::new());
+        let down = self.permanently_down();
+        let mut reads = Vec::new();
         for (index, &node) in order.iter().enumerate() {
             if members.contains(node) && !down.contains(node) {
                 let client = ClientId(node.0 % self.client_count());
@@ -223,7 +225,8 @@ pub(super) fn parse_config<T: DeserializeOwned>(choice: &Choice) -> T {
 impl ExplicitOperation {
     pub(crate) fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
         let request = decode(&self.request_type(), &self.request.0).expect(ALREADY_VALIDATED);
-        let (client, effect) = (ClientId(self.client), read_or_write::<W>(&request));
+        let client = ClientId(self.client);
+        let effect = read_or_write::<W>(&request);
         Operation { at: self.at, client, node: self.node, effect, request, phase: Phase::Storm }
     }
 

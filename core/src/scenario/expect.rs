@@ -115,7 +115,8 @@ impl Bound {
     /// Returns a description of the error if the bound does not suit the unit of its figure.
     pub fn validation_error(&self, name: &str, unit: Unit) -> Option<String> {
         let is_share = matches!(unit, Unit::Share | Unit::Within);
-        let (sign, kind) = (self.relation.sign(), if is_share { "share from 0 to 1" } else { "number" });
+        let sign = self.relation.sign();
+        let kind = if is_share { "share from 0 to 1" } else { "number" };
         match self.limit {
             Operand::Number(limit) if unit == Unit::Span => Some(format!(
                 "{name} is a duration, and {limit} has no unit; write \"{sign}{limit}ms\", for example"

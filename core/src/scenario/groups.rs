@@ -47,7 +47,8 @@ pub(super) fn find_problem(groups: &[NodeGroup], seed: u64, members: &Members) -
         return None;
     }
     let mut group_by_node: Vec<Option<usize>> = vec![None; members.id_count() as usize];
-    let (mut total_share, mut has_rest) = (0.0, false);
+    let mut total_share = 0.0;
+    let mut has_rest = false;
     for (index, group) in groups.iter().enumerate() {
         let error = |key: &str, text: &str| Some((format!(".{index}{key}"), text.to_owned()));
         match (&group.nodes, group.share) {
@@ -95,7 +96,8 @@ fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option
     let mut unnamed: Vec<usize> = (0..assignment.len()).collect();
     Key::new(seed, "groups").stream().shuffle(&mut unnamed);
     unnamed.retain(|node| assignment[*node].is_none());
-    let (mut total_share, mut start) = (0.0, 0);
+    let mut total_share = 0.0;
+    let mut start = 0;
     for (index, group) in groups.iter().enumerate() {
         let Some(share) = group.share else { continue };
         // The running total is rounded, so shares that add up to 1 cover all nodes.
@@ -167,7 +169,8 @@ impl ClientWeights {
         if inner.is_empty() && groups.iter().all(|group| group.clients.unwrap_or(1) == 1) {
             return None;
         }
-        let (mut running_totals, mut total) = (Vec::new(), 0);
+        let mut running_totals = Vec::new();
+        let mut total = 0;
         for (node, group) in (0..).map(NodeId).zip(assign_groups(groups, scenario.seed, scenario.nodes)) {
             total += if inner.contains(node) { 0 } else { client_weight(groups, group) };
             running_totals.push(total);

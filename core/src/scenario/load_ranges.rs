@@ -123,7 +123,8 @@ impl Scenario {
     #[doc(hidden)]
     pub fn gather_batches<'a>(&self, times: impl Iterator<Item = &'a mut Time>) {
         let Some(bounds) = self.load_ranges.and_then(|ranges| ranges.batch) else { return };
-        let (size, mut previous) = (draw(self.seed, BATCH, bounds) as usize, Time::ZERO);
+        let size = draw(self.seed, BATCH, bounds) as usize;
+        let mut previous = Time::ZERO;
         for (index, time) in times.enumerate() {
             if index % size > 0 {
                 *time = (*time).min(previous + Span::from_nanos(time.as_nanos() % MAX_BATCH_GAP_NANOS));

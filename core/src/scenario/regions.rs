@@ -205,7 +205,8 @@ impl Regions {
         let sets: Vec<&NodeSet> = self.nodes.values().collect();
         let pairs = self.pairs_by_names();
         RegionLinks::new(nodes, &sets, |from, to| {
-            let (from, to) = (names[from], names[to]);
+            let from = names[from];
+            let to = names[to];
             self.link(from, to, pairs.get(&(from, to)).copied())
         })
     }
@@ -226,7 +227,9 @@ impl Regions {
         if self.places.is_empty() && self.pairs.is_empty() {
             return Vec::new();
         }
-        let (names, pairs, mut estimates) = (self.names(), self.pairs_by_names(), Vec::new());
+        let names = self.names();
+        let pairs = self.pairs_by_names();
+        let mut estimates = Vec::new();
         for (index, &from) in names.iter().enumerate() {
             for &to in &names[index..] {
                 if let RoundTrip::Estimated(span) = self.round_trip(from, to, pairs.get(&(from, to)).copied())

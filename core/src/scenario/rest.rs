@@ -41,7 +41,8 @@ fn complement(document: &Document, path: &str) -> Option<Vec<String>> {
     let mut named: Vec<(NodeId, NodeId)> = named.ranges().filter(|(first, _)| first.0 < count).collect();
     named.sort_unstable();
     named.push((NodeId(count), NodeId(count)));
-    let (mut rest, mut next) = (Vec::new(), 0);
+    let mut rest = Vec::new();
+    let mut next = 0;
     for (first, last) in named {
         if next < first.0 {
             rest.push(format!("n{next}..n{}", first.0 - 1));

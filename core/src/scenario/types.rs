@@ -79,7 +79,8 @@ impl Scenario {
     /// Returns an error if a period of the protocol is so short that its timers alone would exceed
     /// `max_events`.
     fn period_error(&self, review: &SettingsReview, time_limit: Span) -> Option<ScenarioError> {
-        let (nodes, duration) = (self.members().present_count(), self.warmup + time_limit + self.settle);
+        let nodes = self.members().present_count();
+        let duration = self.warmup + time_limit + self.settle;
         let timers =
             |period: Span| u128::from(nodes) * u128::from(duration.as_nanos() / period.as_nanos().max(1));
         // A scenario that expects to fail may record just this failure.
@@ -169,7 +170,8 @@ impl Scenario {
         }
         let invalid_setting =
             size_key_error(W::NAME, config.as_ref()).or_else(|| W::problem_in(&config, &self.members()));
-        let (operation_count, time_limit) = (W::expected(&config), W::time_limit(&config));
+        let operation_count = W::expected(&config);
+        let time_limit = W::time_limit(&config);
         let error = match invalid_setting {
             Some((key, text)) => Some(ScenarioError::at(format!("{path}.{key}"), text)),
             None => {

@@ -93,7 +93,8 @@ impl Scenario {
         }
         for (index, operation) in self.operations.iter().flatten().enumerate() {
             if !members.contains(operation.node) {
-                let (node, last_id) = (operation.node, self.nodes - 1);
+                let node = operation.node;
+                let last_id = self.nodes - 1;
                 let text =
                     format!("there is no {node}; the nodes are n0 to n{last_id}, without the absent ones");
                 return error(&format!("operations.{index}.node"), text);

@@ -304,7 +304,8 @@ impl SendQueues {
     /// Returns the time until its last bit leaves, or `None` if it would wait too long.
     fn enter_uplink(&mut self, transit: &mut Transit, duration: Span) -> Option<Span> {
         let Envelope { src, sent: now, .. } = transit.envelope;
-        let (link, max_wait) = (self.links.entry(Link::Up(src)).or_default(), self.limits.queue);
+        let link = self.links.entry(Link::Up(src)).or_default();
+        let max_wait = self.limits.queue;
         transit.duration = duration;
         transit.is_in_batch = self.limits.share && !transit.overtakes;
         transit.leaves_at = if transit.overtakes {
@@ -378,7 +379,8 @@ impl SendQueues {
     /// The downlink already receives while the sender still transmits, so the delay is zero if the downlink
     /// is free and at least as fast.
     fn enter_downlink(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
-        let (duration, max_wait) = (transit.downlink_time.take()?, self.limits.queue);
+        let duration = transit.downlink_time.take()?;
+        let max_wait = self.limits.queue;
         let link = self.links.entry(Link::Down(transit.envelope.dst)).or_default();
         let end = if transit.overtakes {
             link.try_overtake(now, duration, max_wait)?

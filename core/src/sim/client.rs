@@ -293,7 +293,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
         let worker_count = self.workers.len() as u32;
         let worker = &mut self.workers[(scheduled.0 % worker_count) as usize];
-        let (previous, is_busy) = (worker.client, worker.open_operation.is_some());
+        let previous = worker.client;
+        let is_busy = worker.open_operation.is_some();
         // The schedule numbers clients from 0. An id above the worker's current one is itself a fresh client.
         let scheduled = ClientId(scheduled.0 + self.first_client);
         if scheduled > previous {

@@ -45,7 +45,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Operation { node, request, effect, phase, .. } = &self.clients.schedule()[operation];
         let hosts = self.client_hosts().filter(|_| *phase == Phase::Final);
         let last_attempt = hosts.map_or(self.now, |hosts| hosts.repeats_final_requests_until().max(self.now));
-        let (node, request, effect) = (*node, request.clone(), *effect);
+        let node = *node;
+        let request = request.clone();
+        let effect = *effect;
         if self.serialization_check.requests.is_first(&request) {
             self.check_payload(&request);
         }

@@ -227,13 +227,14 @@ mod tests {
 
     #[test]
     fn both_hashes_of_a_response_equal_the_separate_hashes() {
-        let (client, node, now) = (ClientId(7), NodeId(3), Time::from_nanos(5_000));
-        let (invoked, completed) = (
-            HistoryIndex { index: 4, at: Time::from_nanos(9) },
-            HistoryIndex { index: 8, at: Time::from_nanos(5_000) },
-        );
+        let client = ClientId(7);
+        let node = NodeId(3);
+        let now = Time::from_nanos(5_000);
+        let invoked = HistoryIndex { index: 4, at: Time::from_nanos(9) };
+        let completed = HistoryIndex { index: 8, at: Time::from_nanos(5_000) };
         let entry = |outcome| {
-            let (request, phase) = (Request::Read, Phase::Final);
+            let request = Request::Read;
+            let phase = Phase::Final;
             Entry { client, node, request, phase, invoked, completed, outcome }
         };
         for messages in [vec![], vec![1], vec![3, -5, 70_000]] {

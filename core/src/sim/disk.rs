@@ -76,7 +76,8 @@ pub(super) struct Disks {
 
 impl Disks {
     pub(super) fn new(seed: u64, reseed: Option<Reseed>, config: DiskConfig) -> Disks {
-        let (keys, counters) = (DomainKeys::new(seed, reseed, "disk"), DiskCounters::default());
+        let keys = DomainKeys::new(seed, reseed, "disk");
+        let counters = DiskCounters::default();
         Disks { keys, config, active_faults: Vec::new(), failed_nodes: Vec::new(), counters }
     }
 

@@ -211,7 +211,8 @@ impl Fault {
             FaultKind::Cut { from, to } => FaultKind::Cut { from: map_set(from), to: map_set(to) },
             FaultKind::Link(change) => {
                 let between = change.between.map(|groups| groups.map(map_set));
-                let (from, to) = (change.from.map(map_set), change.to.map(map_set));
+                let from = change.from.map(map_set);
+                let to = change.to.map(map_set);
                 FaultKind::Link(LinkOverride { between, from, to, ..change })
             }
             FaultKind::Crash(nodes) => FaultKind::Crash(map_set(nodes)),

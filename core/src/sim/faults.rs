@@ -73,7 +73,8 @@ impl FaultSchedule {
     }
 
     pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
-        let (transitions, drops_by_fault) = (schedule_transitions(&all, storm_end), vec![0; all.len()]);
+        let transitions = schedule_transitions(&all, storm_end);
+        let drops_by_fault = vec![0; all.len()];
         FaultSchedule { all, transitions, storm_end, drops_by_fault, ..FaultSchedule::default() }
     }
 }

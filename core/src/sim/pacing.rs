@@ -98,14 +98,16 @@ impl Pacing {
         workers: usize,
         Range { start, end: load_end }: Range<Time>,
     ) -> Pacing {
-        let (mut load, mut final_ops) = (Vec::new(), Vec::new());
+        let mut load = Vec::new();
+        let mut final_ops = Vec::new();
         for ((time, phase), operation) in schedule.zip(0..) {
             match phase {
                 Phase::Storm => load.push((time, operation)),
                 Phase::Final => final_ops.push((time, operation)),
             }
         }
-        let (load, final_ops) = (sort_latest_first(load), sort_latest_first(final_ops));
+        let load = sort_latest_first(load);
+        let final_ops = sort_latest_first(final_ops);
         let closed_loop = ClosedLoop {
             load_end,
             lag: Span::ZERO,

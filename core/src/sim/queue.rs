@@ -233,7 +233,8 @@ impl<T: Copy> Queue<T> {
     /// Sorts the events of a slot into `near`.
     /// Adds the following slots of the level while the batch is smaller than `MIN_BATCH`.
     fn sort_into_near(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
-        let (start, shift) = (self.base, level as u32 * DIGIT_BITS);
+        let start = self.base;
+        let shift = level as u32 * DIGIT_BITS;
         self.batch.clear();
         self.sort_keys.clear();
         loop {
@@ -291,7 +292,8 @@ impl<T: Copy> Queue<T> {
 fn insertion_sort(keys: &mut [u64]) -> bool {
     let mut move_budget = 6 * keys.len();
     for start in 1..keys.len() {
-        let (key, mut index) = (keys[start], start);
+        let key = keys[start];
+        let mut index = start;
         while index > 0 && keys[index - 1] > key {
             keys[index] = keys[index - 1];
             index -= 1;
@@ -332,7 +334,9 @@ mod tests {
         /// Compares the queue with a list that is sorted by time and sequence number.
         #[test]
         fn behaves_as_a_sorted_list(ops in ops()) {
-            let (mut queue, mut list, mut now) = (Queue::new(), Vec::<(u64, u64)>::new(), 0_u64);
+            let mut queue = Queue::new();
+            let mut list = Vec::<(u64, u64)>::new();
+            let mut now = 0_u64;
             for (sequence, op) in ops.into_iter().enumerate() {
                 let limit = match op {
                     QueueOp::Push(delay) => {
@@ -360,7 +364,8 @@ mod tests {
     /// With constant delays nearly all events are pushed in the order in which they are due.
     #[test]
     fn constant_delays_among_a_few_others_keep_their_order() {
-        let (mut queue, mut expected) = (Queue::new(), Vec::new());
+        let mut queue = Queue::new();
+        let mut expected = Vec::new();
         for step in 0..3_000_u64 {
             let now = step * 10_000;
             let delay = if step % 11 == 0 { 1 + step * 7_919 % 3_000_000 } else { 1_000_000 };

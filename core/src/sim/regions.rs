@@ -43,7 +43,8 @@ impl RegionLinks {
 
     /// Returns the link between two nodes, if both are in a region.
     pub fn link(&self, src: NodeId, dst: NodeId) -> Option<&RegionLink> {
-        let (from, to) = (self.region(src)?, self.region(dst)?);
+        let from = self.region(src)?;
+        let to = self.region(dst)?;
         Some(&self.links[from * self.region_count + to])
     }
 }

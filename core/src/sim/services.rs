@@ -61,7 +61,8 @@ impl ServiceQueue {
     /// Returns the hash of the requests and responses in flight.
     pub(super) fn hash_of_in_flight(&self) -> u64 {
         let key = |origin: &RequestOrigin| (origin.node.0, origin.service as u32, origin.request_id);
-        let (mut requests, mut responses) = (Vec::new(), Vec::new());
+        let mut requests = Vec::new();
+        let mut responses = Vec::new();
         for (origin, request) in self.requests.iter() {
             requests.push((key(origin), request));
         }

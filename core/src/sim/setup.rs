@@ -115,7 +115,8 @@ impl<N: Node> Setup<N> {
     #[cfg(all(unix, feature = "cli"))]
     #[must_use]
     pub fn with_node_ids(self, nodes: &[NodeId]) -> Setup<N> {
-        let (given, expected) = (nodes.len() as u32, self.members.id_count());
+        let given = nodes.len() as u32;
+        let expected = self.members.id_count();
         assert_eq!(given, expected, "the number of node names must equal the number of nodes in the run");
         let rename = |node: NodeId| nodes[node.index()];
         let (count, absent) = size_and_absent(nodes);

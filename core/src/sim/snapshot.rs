@@ -21,7 +21,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         for host in &self.hosts {
             hosts.push(host.snapshot()?);
         }
-        let (clients, collector) = (self.clients.snapshot()?, self.collector.snapshot()?);
+        let clients = self.clients.snapshot()?;
+        let collector = self.collector.snapshot()?;
         let rare_paths = self.rare_paths.as_ref().map(RarePathSwitch::snapshot);
         Some(Sim {
             now,

@@ -95,7 +95,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         {
             return;
         }
-        let (elapsed, remaining) = (self.now.since(pace.since), self.bounds.end.since(self.now).min(HORIZON));
+        let elapsed = self.now.since(pace.since);
+        let remaining = self.bounds.end.since(self.now).min(HORIZON);
         let count = std::mem::take(&mut pace.count);
         // If no time has passed, the check for a livelock decides.
         let projected = (u128::from(count) * u128::from(remaining.as_nanos()))

@@ -103,7 +103,9 @@ impl<'a> LostValueTraces<'a> {
     /// Values missing from the most nodes come first. Explanations that repeat an earlier reason come last.
     pub fn explain_losses(mut self, faults: &[Fault]) -> Vec<String> {
         self.histories.cold_sort_by_key(|history| std::cmp::Reverse(history.lacking_nodes().count()));
-        let (mut seen_reasons, mut distinct, mut repeats) = (Vec::new(), Vec::new(), Vec::new());
+        let mut seen_reasons = Vec::new();
+        let mut distinct = Vec::new();
+        let mut repeats = Vec::new();
         for history in &self.histories {
             let reason = history.last_drops().last().map(|dropped| dropped.explain(faults));
             let group = if seen_reasons.contains(&reason) { &mut repeats } else { &mut distinct };
@@ -181,7 +183,8 @@ impl ValueHistory<'_> {
         let drops = self.last_drops();
         for dropped in drops.iter().rev().take(MAX_LISTED_LOSSES) {
             let Envelope { src, dst, sent } = dropped.envelope;
-            let (sent, reason) = (format_seconds(sent), dropped.explain(faults));
+            let sent = format_seconds(sent);
+            let reason = dropped.explain(faults);
             lines.push(format!("  last message dropped: {src} to {dst}, sent at {sent}: {reason}"));
         }
         if drops.len() > MAX_LISTED_LOSSES {
@@ -333,7 +336,8 @@ mod tests {
 
     #[test]
     fn a_lost_disk_takes_precedence_over_a_later_crash() {
-        let (members, value) = (Members::all(1), Value::from(1));
+        let members = Members::all(1);
+        let value = Value::from(1);
         let at_secs = |secs| Time::ZERO + Span::from_secs(secs);
         let mut traces = LostValueTraces::new(std::slice::from_ref(&value), &members, at_secs(30));
         let history = &mut traces.histories[0];

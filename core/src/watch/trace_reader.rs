@@ -151,7 +151,9 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
     trace.read_line(&mut text)?;
     let header = header(&text)?;
     let members = header.members();
-    let (mut result, mut unnamed_faults, mut cut_off) = (None, 0, None);
+    let mut result = None;
+    let mut unnamed_faults = 0;
+    let mut cut_off = None;
     for line_number in 2.. {
         text.clear();
         if trace.read_line(&mut text)? == 0 {

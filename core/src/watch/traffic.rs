@@ -61,7 +61,8 @@ impl<'a> Traffic<'a> {
     ) -> Traffic<'a> {
         let nodes = vec![NodeBytes::default(); nodes as usize];
         let kinds = IndexMap::default();
-        let (value_sizes, between_regions) = (ValueSizes::NONE, IndexMap::default());
+        let value_sizes = ValueSizes::NONE;
+        let between_regions = IndexMap::default();
         Traffic { next, regions, value_sizes, nodes, kinds, between_regions, body: Vec::new() }
     }
 

@@ -156,7 +156,8 @@ impl<'a, S: Data + Eq> Findings<'a, S> {
         let mut groups: Vec<(serde_json::Value, &Vec<_>)> = self.final_states.iter().map(to_json).collect();
         // Of equally common states, the shorter one more likely lacks an update.
         groups.sort_by_cached_key(|(state, reads)| (reads.len(), state.to_string().len()));
-        let ((odd_state, odd_reads), (usual_state, usual_reads)) = (groups.first()?, groups.last()?);
+        let (odd_state, odd_reads) = groups.first()?;
+        let (usual_state, usual_reads) = groups.last()?;
         let Difference { odd, usual } = Difference::between(odd_state, usual_state);
         let describe = |reads: &[(NodeId, HistoryIndex)], state: &str| {
             let nodes: Vec<NodeId> = reads.iter().map(|(node, _)| *node).collect();

@@ -111,7 +111,8 @@ mod tests {
 
     #[test]
     fn numbers_are_drawn_evenly_within_maelstroms_bounds() {
-        let (growing, any) = (delta_counts::<Growing>(), delta_counts::<Any>());
+        let growing = delta_counts::<Growing>();
+        let any = delta_counts::<Any>();
         assert_eq!(growing.keys().copied().collect::<Vec<_>>(), [0, 1, 2, 3, 4]);
         assert!(growing.values().all(|count| (590..740).contains(count)), "{growing:?}");
         assert_eq!(any.keys().copied().collect::<Vec<_>>(), (-5..=4).collect::<Vec<_>>());
@@ -125,7 +126,8 @@ mod tests {
             let reads = requests.iter().filter(|request| **request == Request::Read).count();
             reads as f64 / requests.len() as f64
         };
-        let (growing, any) = (read_share(draw_requests::<Growing>()), read_share(draw_requests::<Any>()));
+        let growing = read_share(draw_requests::<Growing>());
+        let any = read_share(draw_requests::<Any>());
         // For the counter that only grows, negative adds were skipped.
         assert!((0.48..0.52).contains(&any) && (0.64..0.69).contains(&growing), "{any} and {growing}");
     }

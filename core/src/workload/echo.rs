@@ -87,8 +87,11 @@ impl Workload for Echo {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<Echo>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
-        let (attempts, mut acknowledged) = (history.len() as u64, 0);
-        let (mut wrong, mut rejected, mut problems) = (Vec::new(), Vec::new(), Vec::new());
+        let attempts = history.len() as u64;
+        let mut acknowledged = 0;
+        let mut wrong = Vec::new();
+        let mut rejected = Vec::new();
+        let mut problems = Vec::new();
         for Entry { node, request, invoked, completed, outcome, .. } in history {
             let Request::Echo { echo: sent } = request;
             let mismatch = |received| Mismatch { expected: sent.clone(), received, node: *node };

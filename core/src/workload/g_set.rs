@@ -114,7 +114,8 @@ mod tests {
 
     /// Judges a story as a g-set history, with these crashes.
     fn judge_story(nodes: u32, text: &str, crashes: &[(NodeId, Time)]) -> Judged<Figures> {
-        let (members, story) = (Members::all(nodes), story(text));
+        let members = Members::all(nodes);
+        let story = story(text);
         let history = story.history(
             (|element| Request::Add { element }, Response::AddOk),
             (Request::Read, |value| Response::ReadOk { value }),
@@ -241,7 +242,8 @@ mod tests {
             format!("{prefix} [{}]", values.join(" "))
         };
         for value in 0..adds {
-            let (time, node) = (1 + 10 * value, stream.below(2));
+            let time = 1 + 10 * value;
+            let node = stream.below(2);
             let outcome = ["ok", "ok", "info", "rejected"][stream.below(4) as usize];
             story += &format!("{time}s add {value} n{node} {outcome} {}s\n", time + 1);
             if outcome == "ok" || (outcome == "info" && stream.below(2) == 0) {
@@ -287,7 +289,8 @@ mod tests {
 
     #[test]
     fn the_judge_agrees_with_the_reference_checker() {
-        let (mut valid, mut invalid) = (0, 0);
+        let mut valid = 0;
+        let mut invalid = 0;
         for seed in 0..case_count(3_000) {
             let story = random_story(&mut Key::new(seed, "sets").stream());
             let (_, strict, problems) = verdicts(2, &story);
@@ -348,7 +351,8 @@ mod tests {
             let metrics = judge_story(1, text, &[]).metrics;
             metrics.into_iter().find(|(name, _)| *name == "stable_latency_max").unwrap().1
         };
-        let (fresh, stale) = ("60ms read n0 ok 90ms [1]", "20ms read n0 ok 50ms []");
+        let fresh = "60ms read n0 ok 90ms [1]";
+        let stale = "20ms read n0 ok 50ms []";
         let acknowledged = format!("10ms add 1 n0 ok 14ms\n {stale}\n {fresh}");
         assert_eq!(latency(&acknowledged), Metric::Span(Span::from_millis(6)), "20 ms less 14 ms");
         let read = "10ms add 1 n0 info 5.01s\n 60ms read n0 ok 70ms [1]\n 80ms read n0 ok 81ms []";

@@ -135,7 +135,9 @@ fn search_with_log<O: Object>(
     agenda.add(&mut successors);
 
     let mut visited: IndexMap<(usize, ObjectState), ParetoFrontier> = IndexMap::default();
-    let (mut budget, mut furthest_end, mut is_exhaustive) = (max_steps, 0, true);
+    let mut budget = max_steps;
+    let mut furthest_end = 0;
+    let mut is_exhaustive = true;
     while let Some(mut node) = agenda.take_next() {
         let Some(end) = ends.get(node.next_end) else { return Linearization::Valid(node.state.value) };
         if node.next_end > furthest_end {
@@ -290,7 +292,8 @@ fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<
         }
     }
     events.sort_unstable();
-    let (mut pending, mut ends): (Vec<Option<usize>>, Vec<_>) = (Vec::new(), Vec::new());
+    let mut pending: Vec<Option<usize>> = Vec::new();
+    let mut ends: Vec<_> = Vec::new();
     let mut room = MAX_PENDING + MAX_PENDING_PER_OP * ops.len();
     for (time, op, is_end) in events {
         room = room.checked_sub(pending.len() / 2).ok_or(TooConcurrent { op })?;
@@ -334,7 +337,8 @@ impl<A: Copy + Ord> OpEnd<A> {
         pending: &[Option<usize>],
     ) -> Self {
         let previous = link_routes(object, ops, pending);
-        let (mut pending_reads, mut updates) = (Vec::new(), Vec::new());
+        let mut pending_reads = Vec::new();
+        let mut updates = Vec::new();
         for (slot, index) in pending.iter().enumerate() {
             let op = index.map(|index| ops[index]);
             let Some(Op { action, certainty, ended: Some(ended), .. }) = op else { continue };

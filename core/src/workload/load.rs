@@ -110,10 +110,13 @@ impl Load {
         key: Key,
         mut draw_request: impl FnMut(&mut Stream) -> (Q, ReadOrWrite),
     ) -> Vec<Operation<Q>> {
-        let (mut stream, mut client_stream) = (key.stream(), key.with(CLIENT_STREAM).stream());
+        let mut stream = key.stream();
+        let mut client_stream = key.with(CLIENT_STREAM).stream();
         let max_interval_ns = ((2e9 / self.rate) as u64).max(1);
         let end = Time::ZERO + self.time_limit;
-        let (mut operations, mut time, mut turn) = (Vec::new(), Time::ZERO, 0);
+        let mut operations = Vec::new();
+        let mut time = Time::ZERO;
+        let mut turn = 0;
         if self.rate == 0.0 {
             return operations;
         }

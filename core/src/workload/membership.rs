@@ -122,7 +122,9 @@ mod tests {
         let [alive, suspect] = [0, 1].map(|node| Listed::from_iter([NodeId(node)]));
         let [invoked, completed] = [0, 1].map(|index| HistoryIndex { index, at: Time::ZERO });
         let outcome = Outcome::Ok(Response::MembersOk { alive, suspect });
-        let (client, node, request) = (ClientId(0), NodeId(0), Request::Members);
+        let client = ClientId(0);
+        let node = NodeId(0);
+        let request = Request::Members;
         let history = [Entry { client, node, request, phase: Phase::Final, invoked, completed, outcome }];
         let members = Members::all(1);
         let liveness = NodeLiveness::new(&[], &history, &Log::default(), &members);

@@ -60,7 +60,8 @@ pub(super) fn verdict<W: SetWorkload>(
 
 /// Returns all adds, and the reads that succeeded.
 fn adds_and_reads<W: SetWorkload>(history: &[EntryOf<W>]) -> (Vec<Add<'_>>, Vec<Read<'_>>) {
-    let (mut adds, mut reads) = (Vec::new(), Vec::new());
+    let mut adds = Vec::new();
+    let mut reads = Vec::new();
     for operation in history {
         let Entry { node, phase, invoked, completed, .. } = *operation;
         let response = match &operation.outcome {

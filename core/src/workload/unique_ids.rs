@@ -71,7 +71,8 @@ impl Workload for UniqueIds {
 
     fn judge(history: &[EntryOf<UniqueIds>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         let mut receipts_by_id: IndexMap<&Value, Vec<IdReceipt>> = IndexMap::default();
-        let (attempts, mut acknowledged) = (history.len() as u64, 0);
+        let attempts = history.len() as u64;
+        let mut acknowledged = 0;
         for op in history {
             if let Outcome::Ok(Response::GenerateOk { id }) = &op.outcome {
                 let receipt = IdReceipt { node: op.node, invoked: op.invoked, received: op.completed };
@@ -147,10 +148,12 @@ fn find_duplicates<'a>(
 fn id_range(receipts_by_id: &IndexMap<&Value, Vec<IdReceipt>>) -> (Option<(Value, Value)>, bool) {
     let mut ids = receipts_by_id.keys().map(|id| (*id, id.read::<Json>().unwrap_or_default()));
     let Some(first) = ids.next() else { return (None, true) };
-    let ((mut min, mut min_json), (mut max, mut max_json)) = (first.clone(), first);
+    let (mut min, mut min_json) = first.clone();
+    let (mut max, mut max_json) = first;
     let mut is_comparable = true;
     for (id, json) in ids {
-        let (order_to_min, order_to_max) = (compare_ids(&json, &min_json), compare_ids(&json, &max_json));
+        let order_to_min = compare_ids(&json, &min_json);
+        let order_to_max = compare_ids(&json, &max_json);
         is_comparable &= order_to_min.is_some() && order_to_max.is_some();
         if order_to_min.unwrap_or_else(|| compare_types(&json, &min_json)).is_lt() {
             (min, min_json) = (id, json);
@@ -196,7 +199,8 @@ fn compare_types(a: &Json, b: &Json) -> Ordering {
 
 fn duplicate_problem(id: &Value, receipts: &[IdReceipt], run_context: &RunContext<'_>) -> Problem {
     let times = if receipts.len() == 2 { "twice".to_owned() } else { format!("{} times", receipts.len()) };
-    let (first, second) = (receipts[0], receipts[1]);
+    let first = receipts[0];
+    let second = receipts[1];
     let format = TimeFormat::telling_apart([first.received.at, second.received.at]);
     let text = format!(
         "id {id} was given {times}, first by {} at {} and again by {} at {}",

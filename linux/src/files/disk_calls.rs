@@ -87,7 +87,8 @@ impl Mount {
 
     /// Wakes the threads whose syncs have ended. Returns whether there were any.
     pub(crate) fn wake_synced_threads(&mut self, scheduler: &mut Scheduler) -> bool {
-        let (disk, count) = (lock(&self.disk), self.syncs.len());
+        let disk = lock(&self.disk);
+        let count = self.syncs.len();
         self.syncs.retain(|&(id, step)| {
             let Some(outcome) = disk.find_sync_outcome(step) else { return true };
             // Its process may have been killed.

@@ -101,7 +101,8 @@ impl HostCall<'_, '_> {
         match usage {
             PathCall::Stat(layout, address) => self.answer_status(name, layout, address, sockets),
             PathCall::ReadLink { address, capacity: capacity @ 1.. } => {
-                let (sockets, link) = (sockets?, self.resolve(name)?.path);
+                let sockets = sockets?;
+                let link = self.resolve(name)?.path;
                 // Only a link in /proc/PID/fd has such a text.
                 link.read_link()
                     .ok()
@@ -166,7 +167,8 @@ impl HostCall<'_, '_> {
 
     /// Returns the file that a call names.
     fn resolve(&self, name: CallPath) -> Option<NamedFile> {
-        let (thread, process) = (self.caller.tracee.0, self.caller.process());
+        let thread = self.caller.tracee.0;
+        let process = self.caller.process();
         let text = match &self.real_path {
             Some(path) => path.clone(),
             None if name.address == 0 => Vec::new(),
@@ -177,7 +179,8 @@ impl HostCall<'_, '_> {
             .and_then(|text| to_real_path(text, || process.folder_name(name.folder), self.caller.ids()));
         let path = Path::new(OsStr::from_bytes(real_text.as_ref().map_or(&text[..], String::as_bytes)));
         let own_path = to_own_path(thread, path);
-        let (start, path) = (descriptor_link(thread, name.folder), own_path.as_deref().unwrap_or(path));
+        let start = descriptor_link(thread, name.folder);
+        let path = own_path.as_deref().unwrap_or(path);
         Some(match text[..] {
             [] => NamedFile { path: start, follows_link: true },
             _ => NamedFile { path: start.join(path), follows_link: name.follows_link },
@@ -234,7 +237,8 @@ impl HostCall<'_, '_> {
     }
 
     fn watch_written_file(&mut self, path: &Path, metadata: &Metadata, origin: Origin) -> Option<()> {
-        let (node, file) = (self.caller.process().incarnation.node, FileId::of(metadata));
+        let node = self.caller.process().incarnation.node;
+        let file = FileId::of(metadata);
         let mut host = self.host.lock();
         host.files.watch(path, metadata, origin);
         let path = path.canonicalize().ok()?;

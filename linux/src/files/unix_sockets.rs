@@ -114,7 +114,8 @@ impl<'b> SocketGuard<'_, 'b> {
 
     /// Returns the path by which this process reaches the file that a thread without a disk names.
     fn locate_without_disk(&self, text: &[u8]) -> PathBuf {
-        let (thread, path) = (self.caller.tracee.0, to_path(text));
+        let thread = self.caller.tracee.0;
+        let path = to_path(text);
         to_own_path(thread, path).unwrap_or_else(|| Path::new(&format!("/proc/{thread}/cwd")).join(path))
     }
 
@@ -165,7 +166,8 @@ impl<'b> SocketGuard<'_, 'b> {
     /// Handles a call with `count` message headers.
     /// As in Linux, it ends before the first message that cannot be sent.
     fn send_messages(&mut self, headers: u64, count: u64) -> Result<Option<Action>, Errno> {
-        let (mut call, mut replaced) = (self.caller.call, Vec::new());
+        let mut call = self.caller.call;
+        let mut replaced = Vec::new();
         for index in 0..count.min(MAX_MESSAGES) {
             // A header begins with the address of the name, and its length.
             let header = headers.wrapping_add(index * size_of::<mmsghdr>() as u64);
@@ -184,7 +186,8 @@ impl<'b> SocketGuard<'_, 'b> {
             return Ok(None);
         }
         let stack = self.caller.tracee.scratch_address(replaced.len() * ADDRESS_BYTES);
-        let (memory, mut borrowed) = (self.caller.memory(), Vec::new());
+        let memory = self.caller.memory();
+        let mut borrowed = Vec::new();
         for ((header, real), address) in replaced.into_iter().zip((stack..).step_by(ADDRESS_BYTES)) {
             for (address, bytes) in [(header, encode_words(&[address, real.len() as u64])), (address, real)] {
                 borrowed.push(memory.borrow_bytes(address, &bytes).or(Err(libc::EFAULT))?);

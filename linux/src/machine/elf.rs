@@ -33,7 +33,8 @@ impl ElfImage {
     /// Returns the bytes of an exported function, without a leading `endbr64`.
     /// It uses no section headers, which a library may lack.
     pub(crate) fn find_function(&self, name: &str) -> Option<PatchSite> {
-        let (image, segments) = (&*self.0, self.segments()?);
+        let image = &*self.0;
+        let segments = self.segments()?;
         // Addresses in the library are relative to its preferred load address.
         let first = segments.iter().find(|segment| segment.p_type(LE) == PT_LOAD)?;
         let to_offset =
@@ -41,7 +42,8 @@ impl ElfImage {
         let entries = segments.iter().find_map(|segment| segment.dynamic(LE, image).ok()?)?;
         let find_table =
             |tag| Some(to_offset(entries.iter().find(|entry| entry.d_tag(LE) == tag)?.d_val(LE)));
-        let (string_table, symbol_table) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
+        let string_table = find_table(DT_STRTAB)?;
+        let symbol_table = find_table(DT_SYMTAB)?;
         // The string table follows the symbol table, so their distance limits the number of symbols.
         let symbol_count = string_table.checked_sub(symbol_table)? as usize / size_of::<Sym64<LE>>();
         let symbols: &[Sym64<LE>] = image.read_slice_at(symbol_table, symbol_count).ok()?;

@@ -31,7 +31,8 @@ pub(crate) fn list_goroutines(symbols: &Symbols, memory: &Memory) -> Option<Vec<
 /// Returns the functions on the stack of a parked goroutine, the innermost first.
 fn read_stack<'a>(symbols: &'a Symbols, memory: &Memory, goroutine: u64) -> Option<Vec<&'a str>> {
     let words = memory.read_words(goroutine, 14).ok()?;
-    let (stack, program_counter) = (words[0]..words[1], words[8]);
+    let stack = words[0]..words[1];
+    let program_counter = words[8];
     symbols.find_name(program_counter).filter(|name| *name == "runtime.gopark")?;
     // The saved frame pointer is one of these words, depending on the version of Go.
     let mut frame = *words[12..].iter().find(|word| stack.contains(word))?;

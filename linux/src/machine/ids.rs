@@ -224,7 +224,8 @@ mod tests {
 
     #[test]
     fn the_real_id_of_an_ended_process_is_not_given_to_the_kernel() {
-        let (mut ids, stranger) = (ids(0, 0), std::process::id() as i32);
+        let mut ids = ids(0, 0);
+        let stranger = std::process::id() as i32;
         ids.end_process(100);
         let id = ids.add(stranger, stranger);
         ids.end_process(stranger);

@@ -176,8 +176,8 @@ const ENTRY_LENGTH_OFFSET: usize = 16;
 fn list_folder(path: &str, ids: &Ids) -> Option<Vec<u8>> {
     const DT_UNKNOWN: u8 = 0;
     const DT_DIR: u8 = 4;
-    let (mut entries, mut virtual_ids) =
-        (vec![(".".to_owned(), DT_DIR), ("..".to_owned(), DT_DIR)], Vec::new());
+    let mut entries = vec![(".".to_owned(), DT_DIR), ("..".to_owned(), DT_DIR)];
+    let mut virtual_ids = Vec::new();
     for entry in std::fs::read_dir(path).ok()?.flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();
         match name.parse() {

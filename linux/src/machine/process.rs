@@ -105,7 +105,8 @@ impl Process {
         if incarnation.restart_count == 0 {
             clock.set_wall_offset(0);
         }
-        let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
+        let rng = incarnation.key().stream();
+        let libc_rng = incarnation.key().with(LIBC_STREAM).stream();
         let mut process = Process {
             pid,
             process_index: 0,

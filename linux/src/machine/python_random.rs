@@ -106,13 +106,15 @@ impl Generators {
     /// Searches the process's memory for the most recently seeded generator, and records its address.
     /// Also looks for copies of states.
     fn locate_newest(&mut self, pid: i32, memory: &Memory) -> Option<()> {
-        let (newest, mut addresses) = (self.newest.take(), Vec::new());
+        let newest = self.newest.take();
+        let mut addresses = Vec::new();
         let generators = self.locations.iter().map(|(_, generator)| generator).chain(&newest);
         let integers: Vec<[u8; 8]> = generators.flat_map(Generator::sample_integers).collect();
         if integers.is_empty() {
             return Some(());
         }
-        let (mappings, mut searched_bytes) = (read_mappings(pid).ok()?, 0);
+        let mappings = read_mappings(pid).ok()?;
+        let mut searched_bytes = 0;
         for &Mapping { start, end, .. } in mappings.iter().filter(|mapping| mapping.permissions == "rw-p") {
             searched_bytes += end - start;
             if searched_bytes > MAX_SEARCHED_BYTES {

@@ -40,7 +40,8 @@ fn find_purpose(process: &Process, address: u64, length: u64) -> Purpose {
 
 /// Returns the bytes for a getrandom(2) call.
 pub(super) fn draw(process: &mut Process, address: u64, length: u64) -> Vec<u8> {
-    let (purpose, length) = (find_purpose(process, address, length), length.min(MAX_RANDOM_BYTES));
+    let purpose = find_purpose(process, address, length);
+    let length = length.min(MAX_RANDOM_BYTES);
     process.awaits_ruby_salt &= purpose == Purpose::Libc;
     let bytes = match purpose {
         Purpose::Libc => random_bytes(length, &mut process.libc_rng),

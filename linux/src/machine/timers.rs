@@ -240,7 +240,8 @@ impl PosixTimer {
     /// A null address selects the default of timer_create(2): SIGALRM to the process, with `id` as its value.
     fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
         if address == 0 {
-            let (value, recipient) = (u64::from(id.cast_unsigned()), Some(Recipient::Process));
+            let value = u64::from(id.cast_unsigned());
+            let recipient = Some(Recipient::Process);
             return Ok(PosixTimer { clock, signal: libc::SIGALRM, value, recipient, overruns: 0 });
         }
         // Byte offsets: `sigev_value` at 0, `sigev_signo` at 8, `sigev_notify` at 12, the thread id at 16.

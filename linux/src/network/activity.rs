@@ -51,7 +51,8 @@ impl SocketActivity {
 
     /// Returns the sockets with activity since the last call, ordered by id.
     pub(super) fn take(&self) -> Vec<(SocketId, EventFlags)> {
-        let (mut changes, mut buffer) = (Vec::new(), [MaybeUninit::uninit(); EVENTS_PER_CALL]);
+        let mut changes = Vec::new();
+        let mut buffer = [MaybeUninit::uninit(); EVENTS_PER_CALL];
         let Some(epoll) = &self.epoll else { return changes };
         // With a timeout of zero, no signal can interrupt the call.
         while let Ok((events, _)) = epoll::wait(epoll, &mut buffer, Some(&Timespec::default())) {

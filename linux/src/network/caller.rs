@@ -164,7 +164,8 @@ impl SocketCaller<'_> {
         self.tracee.inject(&Syscall::new(libc::SYS_socketpair, &arguments))?;
         // The two 32-bit descriptors are read as one word.
         let pair = self.process.memory.read_words(result.address, 1)?[0];
-        let (program_fd, simulator_fd) = (pair & 0xffff_ffff, pair >> 32);
+        let program_fd = pair & 0xffff_ffff;
+        let simulator_fd = pair >> 32;
         let simulator_end = duplicate_file(self.process.pid, simulator_fd);
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[simulator_fd]))?;
         let simulator_end = simulator_end?;

@@ -211,7 +211,8 @@ impl SocketTable {
         let (fd, stream) =
             caller.open_pair(flags | if has_datagrams { libc::SOCK_SEQPACKET } else { libc::SOCK_STREAM })?;
         let id = self.sockets.len();
-        let (simulator_end, descriptor) = (self.activity.watch(id, stream)?, self.register(id, caller, fd)?);
+        let simulator_end = self.activity.watch(id, stream)?;
+        let descriptor = self.register(id, caller, fd)?;
         self.sockets.push(Socket::new(family, state, simulator_end, descriptor));
         Ok((fd.cast_signed(), id))
     }
@@ -272,7 +273,8 @@ impl SocketTable {
         caller: &SocketCaller<'_>,
         option: SocketOption,
     ) -> io::Result<()> {
-        let (SocketOption { level, name, address, length }, socket) = (option, &mut self.sockets[id]);
+        let SocketOption { level, name, address, length } = option;
+        let socket = &mut self.sockets[id];
         let Ok(length) = usize::try_from(length as i32) else { return fail(libc::EINVAL) };
         match (level, name, socket.state) {
             (libc::SOL_NETLINK, _, SocketState::Netlink(_)) => return Ok(()),
@@ -290,8 +292,8 @@ impl SocketTable {
         }
         let gap = socket.options.set(level, name, &value)?;
         self.gaps.extend(gap.filter(|_| !matches!(socket.state, SocketState::Netlink(_))));
-        let (settings, send_timeout) =
-            (socket.options.to_tcp_settings(), socket.options.timeout(libc::SO_SNDTIMEO));
+        let settings = socket.options.to_tcp_settings();
+        let send_timeout = socket.options.timeout(libc::SO_SNDTIMEO);
         if let Some(connection) = self.connection_of(id) {
             connection.settings = settings;
         }
@@ -307,7 +309,8 @@ impl SocketTable {
         caller: &SocketCaller<'_>,
         option: SocketOption,
     ) -> io::Result<()> {
-        let (SocketOption { level, name, address: buffer, length }, socket) = (option, &mut self.sockets[id]);
+        let SocketOption { level, name, address: buffer, length } = option;
+        let socket = &mut self.sockets[id];
         let (family, kind, protocol) = match socket.state {
             SocketState::Udp => (socket.family as i32, libc::SOCK_DGRAM, libc::IPPROTO_UDP),
             SocketState::Netlink(protocol) => (libc::AF_NETLINK, libc::SOCK_RAW, protocol as i32),

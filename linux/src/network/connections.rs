@@ -157,8 +157,8 @@ impl Connections {
                 transitions.extend(connection.socket.map(Transition::Established));
             }
             if connection.phase == Phase::Finished && connection.has_closed_first {
-                let (expires_at, last_ack) =
-                    (now + TIME_WAIT_NANOS, connection.build_packet(PacketType::Ack));
+                let expires_at = now + TIME_WAIT_NANOS;
+                let last_ack = connection.build_packet(PacketType::Ack);
                 self.time_waits
                     .insert(key, TimeWait { expires_at, last_ack, reuse: connection.settings.reuse });
                 self.expiries.push_back((expires_at, key));
@@ -213,7 +213,8 @@ mod tests {
 
     #[test]
     fn an_exchange_skips_idle_connections_until_their_retransmission() {
-        let (mut connections, mut outbox) = (Connections::default(), VecDeque::new());
+        let mut connections = Connections::default();
+        let mut outbox = VecDeque::new();
         for port in 1..=100 {
             let endpoints = (SocketAddr::new(Ipv6Addr::LOCALHOST.into(), port), UNBOUND);
             let settings = Options::default().to_tcp_settings();

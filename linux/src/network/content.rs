@@ -25,7 +25,8 @@ pub(super) fn as_text(data: &[u8]) -> Option<&str> {
 /// Tries to decode the data as embedded JSON, words of a text, MessagePack or Protocol Buffers.
 /// Decompresses gzip and zlib first.
 pub(super) fn decode(data: &[u8]) -> Option<Json> {
-    let (mut inflated, limit) = (Vec::new(), MAX_DECODED_BYTES as u64 + 1);
+    let mut inflated = Vec::new();
+    let limit = MAX_DECODED_BYTES as u64 + 1;
     let mut try_inflate = |decoder: &mut dyn Read| decoder.take(limit).read_to_end(&mut inflated).is_ok();
     let is_compressed = match data {
         [0x1f, 0x8b, ..] => try_inflate(&mut GzDecoder::new(data)),
@@ -48,7 +49,8 @@ pub(super) fn decode(data: &[u8]) -> Option<Json> {
 /// Finds the JSON objects and arrays in the data, ignoring other bytes.
 /// Returns a single one as it is, and several as an array.
 fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
-    let (mut documents, mut false_starts) = (Vec::new(), 0);
+    let mut documents = Vec::new();
+    let mut false_starts = 0;
     while false_starts < MAX_FALSE_STARTS
         && let Some(start) = memchr::memchr2(b'{', b'[', data)
     {
@@ -69,7 +71,8 @@ fn split_words(text: &str) -> Option<Json> {
     let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
     // Numbers are kept apart from words.
     // They may be workload values, and reports ignore a field that also holds other data.
-    let (mut numbers, mut words) = (Vec::<Json>::new(), Vec::<Json>::new());
+    let mut numbers = Vec::<Json>::new();
+    let mut words = Vec::<Json>::new();
     for word in text.split(|c: char| c.is_whitespace() || ",;:=|".contains(c)) {
         match word.parse::<i64>() {
             Ok(number) => numbers.push(number.into()),

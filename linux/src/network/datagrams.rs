@@ -197,7 +197,8 @@ impl SocketTable {
         }
         let mut result = 0;
         for index in 0..caller.batch_size() {
-            let (layout, socket) = (caller.read_message(index)?, &mut self.sockets[id]);
+            let layout = caller.read_message(index)?;
+            let socket = &mut self.sockets[id];
             let is_consuming = flags & libc::MSG_PEEK == 0;
             let packet = if is_consuming { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
             let Some(packet) = packet else { break };

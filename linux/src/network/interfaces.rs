@@ -59,7 +59,8 @@ pub(super) fn list_interfaces(address: Ipv4Addr) -> [Interface; 2] {
     };
     let flags = flags | libc::IFF_BROADCAST | libc::IFF_MULTICAST;
     // The first byte 2 marks a hardware address that no manufacturer has assigned.
-    let (hardware_type, hardware_address) = (libc::ARPHRD_ETHER, [2, 0, a, b, c, d]);
+    let hardware_type = libc::ARPHRD_ETHER;
+    let hardware_address = [2, 0, a, b, c, d];
     [
         loopback,
         Interface { index: 2, name: "eth0", address, flags, mtu: 1_500, hardware_type, hardware_address },

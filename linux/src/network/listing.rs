@@ -94,8 +94,11 @@ impl Entry {
             // There is room for an address of IPv6.
             message.extend(self.family.encode_ip(address.ip()).into_iter().chain([0; 12]).take(16));
         }
-        let (interface, cookie, timer_millis) = (0, [self.inode, 0], 0);
-        let (receive_queue, send_queue) = (self.receive_queue as u32, self.send_queue as u32);
+        let interface = 0;
+        let cookie = [self.inode, 0];
+        let timer_millis = 0;
+        let receive_queue = self.receive_queue as u32;
+        let send_queue = self.send_queue as u32;
         let words =
             [interface, cookie[0], cookie[1], timer_millis, receive_queue, send_queue, self.user, self.inode];
         message.extend(words.map(u32::to_le_bytes).as_flattened());
@@ -242,8 +245,8 @@ impl SocketTable {
     /// Returns the text of /proc/net/sockstat.
     fn count_sockets(&self) -> String {
         let time_waits = self.connections.list_time_waits().count();
-        let (tcp, udp) =
-            (self.list_sockets(IPPROTO_TCP).len() - time_waits, self.list_sockets(IPPROTO_UDP).len());
+        let tcp = self.list_sockets(IPPROTO_TCP).len() - time_waits;
+        let udp = self.list_sockets(IPPROTO_UDP).len();
         format!(
             "sockets: used {}\nTCP: inuse {tcp} orphan 0 tw {time_waits} alloc {tcp} mem 0\nUDP: inuse {udp} mem 0\nRAW: inuse 0\n",
             tcp + udp

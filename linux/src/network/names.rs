@@ -84,7 +84,8 @@ impl SocketTable {
         let name_length = name.iter().position(|byte| *byte == 0)? + 1;
         // The name is followed by two bytes each for the type and the class.
         let question = name.get(..name_length + 4)?;
-        let (labels, kind) = (split_labels(name)?, &question[name_length..name_length + 2]);
+        let labels = split_labels(name)?;
+        let kind = &question[name_length..name_length + 2];
         let (node, mut answer) = match &labels[..] {
             [d, c, b, a, in_addr, arpa] if in_addr == "in-addr" && arpa == "arpa" => {
                 let node =

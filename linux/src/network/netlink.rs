@@ -40,8 +40,8 @@ impl SocketTable {
         while let Some(header) = requests.first_chunk::<HEADER_BYTES>() {
             let length = u32::from_le_bytes([header[0], header[1], header[2], header[3]]) as usize;
             let Some(body) = requests.get(HEADER_BYTES..length) else { break };
-            let (kind, flags) =
-                (u16::from_le_bytes([header[4], header[5]]), u16::from_le_bytes([header[6], header[7]]));
+            let kind = u16::from_le_bytes([header[4], header[5]]);
+            let flags = u16::from_le_bytes([header[6], header[7]]);
             let has_flag = |flag: i32| i32::from(flags) & flag != 0;
             // An answer repeats the sequence number of its request.
             let encode = |flags: i32, (kind, body): &Message| {
@@ -113,7 +113,8 @@ fn list_all(own_address: Ipv4Addr, kind: u16, body: &[u8]) -> Option<Vec<Message
 
 /// Returns the interface whose index is in a `struct ifinfomsg`, or whose name is in the attributes after it.
 fn find_link(own_address: Ipv4Addr, body: &[u8]) -> Option<Interface> {
-    let (index, attributes) = (body.get(4..8)?, body.get(16..)?);
+    let index = body.get(4..8)?;
+    let attributes = body.get(16..)?;
     // A name may lack its final NUL.
     let name =
         find_attribute(attributes, libc::IFLA_IFNAME).and_then(|name| name.split(|byte| *byte == 0).next());

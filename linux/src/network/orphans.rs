@@ -48,7 +48,8 @@ impl OrphanedSockets {
     /// Handles a packet, if there is one.
     /// Returns the packets to send with their receivers, and the time until the next step is due.
     pub fn step(&mut self, now: Time, packet: Option<&str>) -> (Vec<(NodeId, Body)>, Option<Span>) {
-        let (table, now) = (&mut self.0, now.as_nanos());
+        let table = &mut self.0;
+        let now = now.as_nanos();
         if let Some(body) = packet {
             table.receive(body);
         }

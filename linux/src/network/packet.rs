@@ -97,7 +97,8 @@ impl Packet {
 
     /// Returns the reset that answers a segment which belongs to no connection.
     pub(super) fn to_reset(&self) -> Packet {
-        let (from, to) = (self.to, self.from);
+        let from = self.to;
+        let to = self.from;
         Packet { kind: PacketType::Reset, from, to, seq: self.ack, ack: self.seq + 1, data: Vec::new() }
     }
 
@@ -134,9 +135,11 @@ impl Packet {
         };
         // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
         let mut fields = packet_header.split(' ').step_by(2);
-        let (from, to) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
+        let from = fields.next()?.parse().ok()?;
+        let to = fields.next()?.parse().ok()?;
         let mut next_number = || fields.next().and_then(|number| number.parse().ok()).unwrap_or(0);
-        let (seq, ack) = (next_number(), next_number());
+        let seq = next_number();
+        let ack = next_number();
         let data = text.map(String::into_bytes).or_else(|| STANDARD.decode(base64?).ok()).unwrap_or_default();
         Some(Packet { kind, from, to, seq, ack, data })
     }
@@ -148,7 +151,8 @@ mod tests {
 
     #[test]
     fn every_packet_round_trips_through_its_message_body() {
-        let (from, to) = ("10.0.0.1:40000".parse().unwrap(), "10.0.1.1:80".parse().unwrap());
+        let from = "10.0.0.1:40000".parse().unwrap();
+        let to = "10.0.1.1:80".parse().unwrap();
         for (kind, name) in TYPE_NAMES {
             for data in [&b""[..], b"say \"7\"\r\n", b"\xff\0[1]"] {
                 let (seq, ack) = if name.starts_with("udp") { (0, 0) } else { (3, 5) };

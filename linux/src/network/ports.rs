@@ -46,7 +46,8 @@ impl Reuse {
 impl SocketTable {
     /// Emulates bind(2). Port 0 selects the next free ephemeral port.
     pub(super) fn bind(&mut self, id: SocketId, address: SocketAddr, now: u64) -> io::Result<()> {
-        let (socket, ip) = (&self.sockets[id], address.ip());
+        let socket = &self.sockets[id];
+        let ip = address.ip();
         if socket.local.port() != 0 || (ip.is_ipv4() && socket.is_ipv6_only()) {
             return fail(libc::EINVAL);
         }
@@ -61,8 +62,8 @@ impl SocketTable {
         } else {
             // First release the ports of sockets that the program has closed.
             self.follow_program();
-            let (is_tcp, reuse) =
-                (self.sockets[id].state != SocketState::Udp, self.sockets[id].options.reuse());
+            let is_tcp = self.sockets[id].state != SocketState::Udp;
+            let reuse = self.sockets[id].options.reuse();
             let is_taken = |(local, other): (SocketAddr, Reuse)| {
                 self.sockets[id].covers(ip, local.ip()) && !reuse.allows(other)
             };
@@ -117,7 +118,8 @@ impl SocketTable {
     /// Returns whether another socket of the same protocol keeps this one from binding `address`, or from
     /// listening there.
     pub(super) fn has_rival(&self, id: SocketId, address: SocketAddr) -> bool {
-        let (socket, reuse) = (&self.sockets[id], self.sockets[id].options.reuse());
+        let socket = &self.sockets[id];
+        let reuse = self.sockets[id].options.reuse();
         let others = self.sockets_at(address.port()).filter(|other_id| *other_id != id);
         others.map(|other_id| &self.sockets[other_id]).any(|other| {
             let is_shared = match other.state {

@@ -48,7 +48,8 @@ impl SocketTable {
         if simulator_end.unread_bytes() > 0 {
             self.gaps.push(Gap::Named("the error of a write to an unconnected socket"));
         }
-        let (program_end, is_blocking) = (caller.program_end()?, caller.is_blocking());
+        let program_end = caller.program_end()?;
+        let is_blocking = caller.is_blocking();
         program_end.set_nonblocking(true)?;
         simulator_end.pad(&program_end);
         program_end.set_nonblocking(!is_blocking).map(|()| simulator_end)
@@ -73,7 +74,8 @@ impl SocketTable {
         // If the program has no descriptor left, the connection keeps waiting.
         let (fd, id) = self.add_socket(caller, family, SocketState::Connected, flags)?;
         self.sockets[listener].dequeue(caller)?;
-        let (options, is_alive) = (self.sockets[listener].options.clone(), self.is_in_backlog(&entry));
+        let options = self.sockets[listener].options.clone();
+        let is_alive = self.is_in_backlog(&entry);
         let socket = &mut self.sockets[id];
         (socket.local, socket.remote, socket.options) = (entry.to, Some(entry.from), options);
         let simulator_end = socket.simulator_end.take();
@@ -241,7 +243,8 @@ impl SocketTable {
         caller: &SocketCaller<'_>,
     ) -> io::Result<SocketOutcome> {
         const PEEK_AT_ALL: i32 = libc::MSG_PEEK | libc::MSG_WAITALL;
-        let (socket, flags) = (&mut self.sockets[id], caller.message_flags());
+        let socket = &mut self.sockets[id];
+        let flags = caller.message_flags();
         if flags & libc::MSG_TRUNC != 0 {
             self.gaps.push(Gap::Named("MSG_TRUNC on TCP"));
         }

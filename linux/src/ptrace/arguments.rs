@@ -40,7 +40,8 @@ impl Message {
         };
         match transfer.data {
             Data::Buffer(address, length) => {
-                let ([peer, size], buffers) = (transfer.peer, vec![[address, length]]);
+                let [peer, size] = transfer.peer;
+                let buffers = vec![[address, length]];
                 Ok(Message { buffers, peer, peer_bytes: size, peer_length: size, ..Message::default() })
             }
             Data::Vector(address, count) => read_vector(address, count),

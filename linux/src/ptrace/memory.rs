@@ -32,7 +32,8 @@ pub fn read_mappings(pid: i32) -> io::Result<Vec<Mapping>> {
         let [range, permissions, _, _, inode, name @ ..] = fields.as_slice() else { continue };
         let Some((start, end)) = range.split_once('-') else { continue };
         let [Ok(start), Ok(end)] = [start, end].map(|hex| u64::from_str_radix(hex, 16)) else { continue };
-        let (permissions, name) = (permissions.to_string(), name.join(" "));
+        let permissions = permissions.to_string();
+        let name = name.join(" ");
         mappings.push(Mapping { start, end, permissions, is_file_backed: *inode != "0", name });
     }
     Ok(mappings)
@@ -88,7 +89,8 @@ impl Memory {
     /// Returns `None` if it is longer than PATH_MAX.
     pub(crate) fn read_string(&self, address: u64) -> Option<Vec<u8>> {
         const PATH_MAX: usize = 4_096;
-        let (mut text, mut chunk) = (Vec::new(), [0; 256]);
+        let mut text = Vec::new();
+        let mut chunk = [0; 256];
         while text.len() < PATH_MAX {
             // The read is short at the end of a mapping.
             let length = self

@@ -225,7 +225,8 @@ mod tests {
             let lines = names.iter().zip(sets).map(|(name, set)| format!("{name}:\t{set:016x}\n"));
             Signals::parse(&lines.collect::<String>()).would_interrupt()
         };
-        let (alarm, child) = (signal_bit(nix::libc::SIGALRM), signal_bit(SIGCHLD));
+        let alarm = signal_bit(nix::libc::SIGALRM);
+        let child = signal_bit(SIGCHLD);
         assert!(interrupts([alarm, 0, 0, 0, alarm]) && interrupts([0, alarm, 0, 0, 0]));
         assert!(!interrupts([0, alarm, alarm, 0, alarm]) && !interrupts([alarm, 0, 0, alarm, 0]));
         assert!(!interrupts([child, 0, 0, 0, 0]) && interrupts([child, 0, 0, 0, child]));

@@ -39,7 +39,8 @@ pub(super) fn attempt_call(node: &mut Node, id: ThreadId) -> Action {
         return action;
     }
     let thread = node.scheduler.thread(id);
-    let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
+    let tracee = thread.tracee;
+    let pending = thread.pending.expect("the thread has begun a call");
     let fifo_partner = stand_in_for_fifo_partner(node, id);
     let far_deadline = pending.call.hide_deadline(&node.process(id).memory);
     // With an interrupt pending, the call completes or returns at once instead of blocking.
@@ -51,7 +52,8 @@ pub(super) fn attempt_call(node: &mut Node, id: ThreadId) -> Action {
     let (TraceStop::Interrupted, Some(registers)) = (stop, tracee.registers()) else {
         return Action::Stopped(stop);
     };
-    let (call, result) = (Syscall::from_registers(&registers), registers.rax.cast_signed());
+    let call = Syscall::from_registers(&registers);
+    let result = registers.rax.cast_signed();
     let is_blocked = would_block(&registers) || result == RESTART_ALWAYS;
     if pending.is_poll() && (is_blocked || (call.is_file_poll() && result == 0)) {
         return end_empty_poll(node, id, &call);
@@ -106,7 +108,8 @@ pub(super) fn set_timeout(node: &mut Node, id: ThreadId, timeout_nanos: Option<u
 /// Lets a thread read an option of one of its real sockets. Returns the first two words of the value.
 pub(super) fn read_socket_option(node: &mut Node, id: ThreadId, fd: u64, option: i32) -> Option<[u64; 2]> {
     // Room for the value, followed by its size.
-    let (tracee, memory) = (node.scheduler.thread(id).tracee, &node.process(id).memory);
+    let tracee = node.scheduler.thread(id).tracee;
+    let memory = &node.process(id).memory;
     let value = tracee.put_on_stack(memory, &encode_words(&[0, 0, 16])).ok()?;
     let arguments = [fd, libc::SOL_SOCKET as u64, option as u64, value.address, value.address + 16];
     tracee.inject(&Syscall::new(libc::SYS_getsockopt, &arguments)).ok()?;
@@ -137,7 +140,8 @@ pub(super) fn end_empty_poll(node: &mut Node, id: ThreadId, call: &Syscall) -> A
 /// Clears a thread's pending call.
 /// After a transfer in several parts, the program gets its original arguments and the total byte count.
 pub(crate) fn end_call(node: &mut Node, id: ThreadId, result: i64) {
-    let (now, thread) = (node.scheduler.now, node.scheduler.thread(id));
+    let now = node.scheduler.now;
+    let thread = node.scheduler.thread(id);
     (thread.stops_at_next_call, thread.has_blocked_in_kernel) = (false, false);
     thread.fifo_end = None;
     let Some(pending) = thread.pending.take() else { return };

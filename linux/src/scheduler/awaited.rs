@@ -140,7 +140,8 @@ impl Syscall {
     /// [`interests`](Syscall::interests).
     pub(super) fn complete_poll(&self, memory: &Memory, events: &[(Interest, PollFlags)]) -> Option<i64> {
         if self.awaited() == Awaited::Poll {
-            let (mut entries, mut occurred) = (self.read_poll_entries(memory)?, events.iter());
+            let mut entries = self.read_poll_entries(memory)?;
+            let mut occurred = events.iter();
             for entry in &mut entries {
                 let is_ignored = decode_poll_entry(*entry).fd < 0;
                 let revents = if is_ignored { 0 } else { occurred.next()?.1.bits() };

@@ -21,7 +21,9 @@ const FIRST_MOVED_FDS: [u64; 3] = [896, 200, 40];
 
 /// Handles a call that closes the descriptors `fds`. The files that other threads wait for are moved first.
 pub(crate) fn close_files(caller: &mut Caller<'_>, fds: &RangeInclusive<u32>) -> Action {
-    let (closer, pid, node) = (caller.tracee, caller.pid, &mut *caller.node);
+    let closer = caller.tracee;
+    let pid = caller.pid;
+    let node = &mut *caller.node;
     let watchers = node.scheduler.watches.take_closed(pid, fds);
     node.scheduler.bring_back(&watchers);
     // Processes that clone(2) has made may share their descriptors.
@@ -61,7 +63,8 @@ pub(crate) fn close_moved_files(node: &mut Node, id: ThreadId) -> bool {
     if node.scheduler.unused_moved_fds.is_empty() {
         return false;
     }
-    let (tracee, pid) = (node.scheduler.threads[&id].tracee, node.scheduler.threads[&id].pid);
+    let tracee = node.scheduler.threads[&id].tracee;
+    let pid = node.scheduler.threads[&id].pid;
     let unused: Vec<_> = node.scheduler.unused_moved_fds.extract_if(.., |(owner, _)| *owner == pid).collect();
     for (_, fd) in &unused {
         node.processes[&pid].file_names.forget(&(*fd..=*fd));

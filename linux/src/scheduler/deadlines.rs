@@ -104,7 +104,8 @@ pub(crate) fn fire_due_timers(node: &mut Node) {
 /// reached that of the process. Otherwise two threads that spin until the other one acts would take turns to
 /// sleep, and each would spin up to its limit in vain.
 fn time_out(node: &mut Node, id: ThreadId) {
-    let (pid, clock) = (node.process(id).pid, node.process(id).clock.now());
+    let pid = node.process(id).pid;
+    let clock = node.process(id).clock.now();
     let scheduler = &mut node.scheduler;
     if !scheduler.throttled.contains(&id) {
         return scheduler.wake(id, Action::TimeOut);

@@ -110,7 +110,8 @@ fn forecast_poll(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Optio
 }
 
 fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Option<Forecast> {
-    let (file, transfer) = (&files[0].1, call.transfer()?);
+    let file = &files[0].1;
+    let transfer = call.transfer()?;
     let kind = FileKind::of(file);
     if kind == FileKind::Storage && transfer.file_flags.is_none() {
         return Some(Forecast::Completes);

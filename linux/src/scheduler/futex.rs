@@ -61,7 +61,8 @@ impl FutexRequest {
         values: [u32; 3],
         address2: u64,
     ) -> Option<FutexRequest> {
-        let ([value, value2, value3], is_shared) = (values, operation & libc::FUTEX_PRIVATE_FLAG == 0);
+        let [value, value2, value3] = values;
+        let is_shared = operation & libc::FUTEX_PRIVATE_FLAG == 0;
         let second_futex = Futex { pid, address: address2, is_shared };
         // The kernel wakes one thread even if the count is 0.
         let [wake_count, second_wake_count] = [value, value2].map(|n| n.cast_signed().max(1).cast_unsigned());
@@ -126,7 +127,8 @@ impl FutexRequest {
             FutexCall::Wait { address, value, mask: mask @ 1.., flags, clock }
                 if has_valid_timeout(clock) =>
             {
-                let (value, mask) = (u32::try_from(value).ok()?, u32::try_from(mask).ok()?);
+                let value = u32::try_from(value).ok()?;
+                let mask = u32::try_from(mask).ok()?;
                 FutexRequest::Single(futex(address, flags)?, FutexOp::Wait { value, mask })
             }
             FutexCall::Wake { address, mask: mask @ 1.., count: limit, flags } => {
@@ -135,7 +137,8 @@ impl FutexRequest {
             }
             FutexCall::Requeue { vector, flags: 0, wake_count, requeue_count } => {
                 let [(source, value), (target, _)] = read_vector(vector, 2)?[..] else { return None };
-                let (wake_count, requeue_count) = (count(wake_count)?, count(requeue_count)?);
+                let wake_count = count(wake_count)?;
+                let requeue_count = count(requeue_count)?;
                 FutexRequest::Single(
                     source,
                     FutexOp::Requeue { wake_count, requeue_count, target, expected: Some(value) },
@@ -151,8 +154,10 @@ impl WakeOp {
     /// Returns the new word, and whether the old word passes the comparison.
     pub(crate) fn apply(self, word: u32) -> (u32, bool) {
         let signed_12_bits_at = |shift: u32| (self.0 << (20 - shift)).cast_signed() >> 20;
-        let (operand, comparand) = (signed_12_bits_at(12), signed_12_bits_at(0));
-        let (operation, comparison) = (self.0 >> 28, self.0 >> 24 & 15);
+        let operand = signed_12_bits_at(12);
+        let comparand = signed_12_bits_at(0);
+        let operation = self.0 >> 28;
+        let comparison = self.0 >> 24 & 15;
         // Bit 3 (FUTEX_OP_OPARG_SHIFT) means that the operand is `1 << operand`.
         let operand = if operation & 8 == 0 { operand.cast_unsigned() } else { 1 << (operand & 31) };
         let new_word = match (operation & 7).cast_signed() {

@@ -11,7 +11,8 @@ use super::queues::{Action, ThreadId, WaitKind, fail};
 use crate::table::{FutexCall, Syscall};
 
 pub(crate) fn handle_futex_call(caller: &mut Caller<'_>, request: FutexCall) -> Action {
-    let (id, call) = (caller.id, caller.call);
+    let id = caller.id;
+    let call = caller.call;
     match (FutexRequest::read(request, &call, caller.pid, caller.memory()), request) {
         (Some(FutexRequest::Single(futex, operation)), _) => {
             handle_futex(caller.node, id, call, futex, operation)

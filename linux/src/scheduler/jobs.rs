@@ -99,7 +99,8 @@ fn notify_parent(node: &mut Node, pid: i32, change: JobChange) {
         thread.tracee.0 == parent && !matches!(thread.wait, Some((WaitKind::Process(_), _)))
     });
     let Some(&id) = threads.first() else { return };
-    let (tracee, memory) = (node.scheduler.thread(id).tracee, &node.process(id).memory);
+    let tracee = node.scheduler.thread(id).tracee;
+    let memory = &node.process(id).memory;
     let action = tracee.put_on_stack(memory, &[0; SignalAction::BYTES]).and_then(|action| {
         tracee.inject(&signal_action(SIGCHLD, 0, action.address))?;
         SignalAction::read(memory, action.address)
@@ -120,7 +121,8 @@ pub(super) fn report_job_change(
     if node.jobs.unreported.is_empty() {
         return None;
     }
-    let (pid, is_wait4) = (node.scheduler.thread(id).pid, style == WaitStyle::Wait4);
+    let pid = node.scheduler.thread(id).pid;
+    let is_wait4 = style == WaitStyle::Wait4;
     let [first, second, third, fourth, ..] = with_real_ids(node, id, call).arguments.map(|word| word as i32);
     // As for wait4: a process, -1 for any, 0 for the caller's group, or a negated group.
     let (target, options) = match first.cast_unsigned() {
@@ -143,7 +145,8 @@ pub(super) fn report_job_change(
     if options & libc::WNOWAIT == 0 {
         node.jobs.unreported.shift_remove(&child);
     }
-    let (child, memory) = (node.ids.to_virtual(child), &node.processes[&pid].memory);
+    let child = node.ids.to_virtual(child);
+    let memory = &node.processes[&pid].memory;
     if !is_wait4 {
         _ = change.to_signal_info(child).write(memory, call.arguments[2]);
         return Some(Action::Return(0));

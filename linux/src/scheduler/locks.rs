@@ -46,9 +46,10 @@ pub(super) fn handle_lock_call(node: &mut Node, id: ThreadId, call: Syscall) -> 
         libc::FUTEX_WAIT_REQUEUE_PI | libc::FUTEX_CMP_REQUEUE_PI => return fail(ENOSYS),
         _ => return None,
     }
-    let (thread, address) = (&node.scheduler.threads[&id], call.arguments[0]);
-    let (me, memory) =
-        (node.ids.to_virtual(thread.tracee.0).cast_unsigned(), &node.processes[&thread.pid].memory);
+    let thread = &node.scheduler.threads[&id];
+    let address = call.arguments[0];
+    let me = node.ids.to_virtual(thread.tracee.0).cast_unsigned();
+    let memory = &node.processes[&thread.pid].memory;
     let Some(word) = memory.read_u32(address) else { return fail(EFAULT) };
     let set_word = |word: u32| _ = memory.write(address, &word.to_le_bytes());
     match (command, word & OWNER) {
@@ -108,8 +109,8 @@ pub(super) fn interrupt_lock_wait(node: &mut Node, id: ThreadId, call: &Syscall)
 /// Marks the robust mutexes of a thread that is about to end, so that the next owner gets EOWNERDEAD.
 pub(super) fn release_robust_mutexes(node: &Node, id: ThreadId) {
     let thread = &node.scheduler.threads[&id];
-    let (me, memory) =
-        (node.ids.to_virtual(thread.tracee.0).cast_unsigned(), &node.processes[&thread.pid].memory);
+    let me = node.ids.to_virtual(thread.tracee.0).cast_unsigned();
+    let memory = &node.processes[&thread.pid].memory;
     // `struct robust_list_head`: the first entry, the distance from an entry to its word, and an entry that
     // is being added or removed.
     let Ok(&[mut entry, distance, unfinished_entry]) = memory.read_words(thread.robust_list, 3).as_deref()

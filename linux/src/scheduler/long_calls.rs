@@ -30,7 +30,8 @@ pub(crate) fn resume_disturbed_call(
     id: ThreadId,
     registers: &user_regs_struct,
 ) -> Option<Action> {
-    let (call, result) = (Syscall::from_registers(registers), registers.rax.cast_signed());
+    let call = Syscall::from_registers(registers);
+    let result = registers.rax.cast_signed();
     let was_asleep = node.watchdog.found_asleep();
     let thread = node.scheduler.thread(id);
     if would_block(registers) {
@@ -44,7 +45,8 @@ pub(crate) fn resume_disturbed_call(
         return Some(Action::Continue);
     }
     // A call that the tracer has answered has the number -1, and so is neither of these.
-    let (pid, bytes_done) = (thread.pid, u64::try_from(result).ok().filter(|count| *count > 0)?);
+    let pid = thread.pid;
+    let bytes_done = u64::try_from(result).ok().filter(|count| *count > 0)?;
     if thread.pending.is_some() {
         return None;
     }
@@ -70,7 +72,9 @@ pub(crate) fn resume_disturbed_call(
 pub(super) fn continue_transfer(node: &mut Node, id: ThreadId, result: i64) -> bool {
     let thread = node.scheduler.thread(id);
     let (Some(pending), Ok(count @ 1..)) = (thread.pending, u64::try_from(result)) else { return false };
-    let (pid, call, bytes_done) = (thread.pid, pending.moved_call(), pending.bytes_done + count);
+    let pid = thread.pid;
+    let call = pending.moved_call();
+    let bytes_done = pending.bytes_done + count;
     let Some(rest) = remaining_transfer(&call, bytes_done, &node.processes[&pid].memory) else {
         return false;
     };
@@ -105,12 +109,15 @@ pub(crate) fn attempt_copy(
     copy: FileCopy,
     find_simulated_timeout: impl FnOnce(&mut Caller<'_>) -> Option<u64>,
 ) -> Executed {
-    let (node, id, [source_fd, target_fd]) =
-        (&mut *caller.node, caller.id, [copy.source[0] as i32, copy.target[0] as i32]);
+    let node = &mut *caller.node;
+    let id = caller.id;
+    let [source_fd, target_fd] = [copy.source[0] as i32, copy.target[0] as i32];
     let thread = node.scheduler.thread(id);
-    let (tracee, pid) = (thread.tracee, thread.pid);
+    let tracee = thread.tracee;
+    let pid = thread.pid;
     let mut pending = thread.pending.expect("the thread has begun a call");
-    let (call, has_blocked) = (pending.moved_call(), thread.has_blocked_in_kernel);
+    let call = pending.moved_call();
+    let has_blocked = thread.has_blocked_in_kernel;
     let files = [source_fd, target_fd].map(|fd| (fd, read_fdinfo(pid, fd, "flags:", 8)));
     let is_blocking = |(fd, flags): &(i32, u64)| {
         flags & libc::O_NONBLOCK as u64 == 0 && file_kind(pid, *fd) != FileKind::Storage
@@ -124,7 +131,8 @@ pub(crate) fn attempt_copy(
     };
     set_flags(libc::O_NONBLOCK);
     // A transfer to a pipe ends when the pipe is full.
-    let (ends_early, bytes_before) = (file_kind(pid, target_fd) == FileKind::Pipe, pending.bytes_done);
+    let ends_early = file_kind(pid, target_fd) == FileKind::Pipe;
+    let bytes_before = pending.bytes_done;
     let result = loop {
         let rest = remaining_copy(call, copy.kind, pending.bytes_done)
             .filter(|_| !ends_early || pending.bytes_done == 0);
@@ -179,7 +187,8 @@ fn file_kind(pid: i32, fd: i32) -> FileKind {
 /// part.
 fn remaining_transfer(call: &Syscall, bytes_done: u64, memory: &Memory) -> Option<Syscall> {
     let [fd, vector, ..] = call.arguments;
-    let (transfer, is_write) = (call.transfer()?, call.awaited() == Awaited::Room);
+    let transfer = call.transfer()?;
+    let is_write = call.awaited() == Awaited::Room;
     if !is_write && transfer.socket_flags.is_none() {
         return None;
     }
@@ -191,7 +200,8 @@ fn remaining_transfer(call: &Syscall, bytes_done: u64, memory: &Memory) -> Optio
     if !(is_write || reads_all) || bytes_done >= message.byte_count().min(MAX_TRANSFER_BYTES) {
         return None;
     }
-    let (mut index, mut offset) = (0, bytes_done);
+    let mut index = 0;
+    let mut offset = bytes_done;
     while offset >= message.buffers[index][1] {
         offset -= message.buffers[index][1];
         index += 1;

@@ -117,7 +117,8 @@ pub(crate) fn on_exec(node: &mut Node, id: ThreadId) {
 /// Handles a thread that has ended.
 pub(crate) fn on_exit(node: &mut Node, id: ThreadId, status: ExitStatus) -> Action {
     let thread = node.scheduler.thread(id);
-    let (tracee, pid) = (thread.tracee, thread.pid);
+    let tracee = thread.tracee;
+    let pid = thread.pid;
     if tracee.0 == pid {
         remove_process(node, pid, status);
         // A child may have asked for SIGKILL at the end of its parent (PR_SET_PDEATHSIG).
@@ -187,7 +188,8 @@ fn reap_process(node: &mut Node, pid: i32) -> ExitStatus {
 pub(crate) fn add_child(node: &mut Node, parent: ThreadId, child: Tracee) -> i32 {
     child.wait();
     let thread = &node.scheduler.threads[&parent];
-    let (parent_pid, memory) = (thread.pid, &node.processes[&thread.pid].memory);
+    let parent_pid = thread.pid;
+    let memory = &node.processes[&thread.pid].memory;
     let call = thread.tracee.registers().map(|registers| Syscall::from_registers(&registers));
     let arguments = call.and_then(|call| read_clone_arguments(&call, memory)).unwrap_or_default();
     let pid = if arguments.is_thread { parent_pid } else { child.0 };

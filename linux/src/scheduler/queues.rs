@@ -325,7 +325,8 @@ impl Scheduler {
         } else if kind == WaitKind::Throttled {
             self.throttled.push(id);
         }
-        let (now, thread) = (self.now, self.thread(id));
+        let now = self.now;
+        let thread = self.thread(id);
         thread.wait = Some((kind, deadline));
         thread.wait_start.note_wait(thread.pending.map(|pending| pending.call), now);
         super::go_runtime::wake_monitor(self, id);

@@ -27,7 +27,8 @@ use crate::table::{Awaited, Syscall};
 /// The thread is stopped at the call's entry.
 pub(super) fn follow_forecast(node: &mut Node, id: ThreadId) -> Option<Action> {
     let thread = node.scheduler.thread(id);
-    let (tracee, pid) = (thread.tracee, thread.pid);
+    let tracee = thread.tracee;
+    let pid = thread.pid;
     let pending = thread.pending.filter(|pending| {
         pending.bytes_done == 0 && pending.moved_fd.is_none() && !thread.has_blocked_in_kernel
     })?;

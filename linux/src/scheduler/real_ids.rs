@@ -45,7 +45,8 @@ pub(super) fn attempt_replacement(
 }
 
 fn attempt_in_place_of(node: &mut Node, id: ThreadId, call: &Syscall, real: RealCall) -> Action {
-    let (tracee, is_replaced) = (node.scheduler.thread(id).tracee, real.call != *call);
+    let tracee = node.scheduler.thread(id).tracee;
+    let is_replaced = real.call != *call;
     let outputs = if call.is_trapped() { call.row().id_outputs } else { &[] };
     let may_read_signals = node.signals.has_signalfd && call.read_fd().is_some();
     if is_replaced {
@@ -84,7 +85,8 @@ fn attempt_in_place_of(node: &mut Node, id: ThreadId, call: &Syscall, real: Real
 /// Returns a call with real ids in its arguments. Ids that the call takes from memory are replaced there.
 fn translate_call(node: &Node, id: ThreadId, call: &Syscall) -> RealCall {
     const F_OWNER_PGRP: u32 = 2;
-    let (memory, arguments) = (&node.processes[&node.scheduler.threads[&id].pid].memory, call.arguments);
+    let memory = &node.processes[&node.scheduler.threads[&id].pid].memory;
+    let arguments = call.arguments;
     let mut real = RealCall { call: *call, replaced_words: Vec::new() };
     let mut replace_argument = |index: usize, kind| {
         let real_id = to_real_id(&node.ids, arguments[index] as i32, kind);
@@ -196,7 +198,8 @@ fn translate_signalfd_read(node: &mut Node, id: ThreadId, call: &Syscall, length
     }
     let memory = &process.memory;
     let Some(transfer) = call.transfer() else { return };
-    let (buffers, mut records) = (Message::read_or_empty(transfer, memory).buffers, Vec::new());
+    let buffers = Message::read_or_empty(transfer, memory).buffers;
+    let mut records = Vec::new();
     for [address, capacity] in &buffers {
         let count = (length - records.len() as u64).min(*capacity);
         let Ok(bytes) = memory.read(*address, count as usize) else { return };

@@ -75,9 +75,11 @@ fn redirect_to_main_thread(call: &Syscall, pid: i32) -> Option<Syscall> {
 
 fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Addressing) -> Action {
     let thread = node.scheduler.thread(id);
-    let (tracee, pid) = (thread.tracee, thread.pid);
+    let tracee = thread.tracee;
+    let pid = thread.pid;
     let signal_index = if addressing == Addressing::Thread { 2 } else { 1 };
-    let (target, signal) = (call.arguments[0] as i32, call.arguments[signal_index] as i32);
+    let target = call.arguments[0] as i32;
+    let signal = call.arguments[signal_index] as i32;
     match (addressing, target) {
         (Addressing::Signed, LAUNCHER | INIT) if signal == 0 => return Action::Return(0),
         (Addressing::Signed, LAUNCHER | INIT) => return Action::Return((-EPERM).into()),
@@ -146,7 +148,8 @@ fn find_recipients(node: &Node, sender: i32, call: &Syscall, addressing: Address
 /// Handles a thread that is stopped before it receives a signal.
 pub(crate) fn receive_signal(node: &mut Node, id: ThreadId, signal: i32) -> Action {
     let thread = node.scheduler.thread(id);
-    let (tracee, pid) = (thread.tracee, thread.pid);
+    let tracee = thread.tracee;
+    let pid = thread.pid;
     if signal == SIGCONT && !std::mem::replace(&mut node.signals.has_own_sigcont_arrived, true) {
         return Action::Continue;
     }
@@ -208,9 +211,12 @@ fn enter_real_time_handler(
     signals: Signals,
 ) -> io::Result<TraceStop> {
     let thread = node.scheduler.thread(id);
-    let (tracee, pid, signal) = (thread.tracee, thread.pid, info.signal());
+    let tracee = thread.tracee;
+    let pid = thread.pid;
+    let signal = info.signal();
     let process = node.process(id);
-    let (memory, instruction) = (&process.memory, process.find_syscall_instruction()?);
+    let memory = &process.memory;
+    let instruction = process.find_syscall_instruction()?;
     let mut injection = Injection::begin(tracee, instruction)?;
     // This is not `signals.blocked` if the signal interrupts a call that has replaced the mask, such as
     // sigsuspend(2).

@@ -166,7 +166,8 @@ fn find_or_forget(node: &mut Node, timerfd: Timerfd) -> Option<(i32, i32)> {
     let last_seen = node.timerfds.descriptors.swap_remove(&timerfd);
     let mut candidates = last_seen.into_iter().chain(node.pids().into_iter().flat_map(descriptors_of));
     let found = candidates.find(is_match);
-    let (timer, timers) = (KernelTimer::File(timerfd), &mut node.root_mut().timers);
+    let timer = KernelTimer::File(timerfd);
+    let timers = &mut node.root_mut().timers;
     match found {
         Some(found) if timers.is_armed(timer) => _ = node.timerfds.descriptors.insert(timerfd, found),
         Some(_) => {}

@@ -165,7 +165,9 @@ mod tests {
     fn is_trapped_by(filter: &[sock_filter], call: &Syscall) -> bool {
         let halves = call.arguments.iter().flat_map(|argument| [*argument as u32, (argument >> 32) as u32]);
         let data: Vec<u32> = [call.number as u32, X86_64, 0, 0].into_iter().chain(halves).collect();
-        let (mut next, mut word, mut copy) = (0, 0, 0);
+        let mut next = 0;
+        let mut word = 0;
+        let mut copy = 0;
         loop {
             let sock_filter { code, jt, jf, k } = filter[next];
             let jump = |is_true| usize::from(if is_true { jt } else { jf });

@@ -15,7 +15,9 @@ const NUMBER_LIMIT: usize = 1_024;
 /// For each number, the index of its first row, or else of the next row.
 /// Building it checks that the rows are sorted.
 static FIRST_ROWS: [u16; NUMBER_LIMIT] = {
-    let (mut indices, mut number, mut index) = ([0; NUMBER_LIMIT], 0, 0);
+    let mut indices = [0; NUMBER_LIMIT];
+    let mut number = 0;
+    let mut index = 0;
     while number < NUMBER_LIMIT {
         indices[number] = index as u16;
         while index < ROWS.len() && ROWS[index].number == number as i64 {
@@ -148,7 +150,8 @@ impl Syscall {
             Follows::ByFlags(index) | Follows::IfAsked(index) => self.arguments[index] as i32,
             Follows::Yes | Follows::No => 0,
         };
-        let (open_flags, exclusive) = (usage.open_flags(), libc::O_CREAT | libc::O_EXCL);
+        let open_flags = usage.open_flags();
+        let exclusive = libc::O_CREAT | libc::O_EXCL;
         let follows_link = match follows {
             Follows::Yes => open_flags & libc::O_NOFOLLOW == 0 && open_flags & exclusive != exclusive,
             Follows::No => false,

@@ -19,7 +19,9 @@ impl Tracer {
         if closed_files::close_moved_files(node, id) {
             return Action::Continue;
         }
-        let (caller, row, arguments) = (&mut Caller::new(node, id, call), call.row(), call.arguments);
+        let caller = &mut Caller::new(node, id, call);
+        let row = call.row();
+        let arguments = call.arguments;
         if let Some(action) = files.prepare_call(caller) {
             return action;
         }

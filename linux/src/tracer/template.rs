@@ -88,7 +88,8 @@ impl Template {
         {
             return None;
         }
-        let (mut files, mut targets) = (Vec::new(), IndexSet::default());
+        let mut files = Vec::new();
+        let mut targets = IndexSet::default();
         for fd in list_ids(&format!("/proc/{pid}/fd")).ok()? {
             let target = read_target(&pid.to_string(), fd);
             // Ignore stdin, stdout, stderr, and the file descriptors inherited from the simulator.
@@ -119,7 +120,8 @@ impl Template {
             Ok((process, pipes))
         });
         let (process, pipes) = prepared.inspect_err(|_| _ = kill_process(pid, Signal::KILL))?;
-        let (has_sockets, gaps) = (tracer.sockets.is_some(), tracer.node.notes.gaps.clone());
+        let has_sockets = tracer.sockets.is_some();
+        let gaps = tracer.node.notes.gaps.clone();
         let robust_list = tracer.node.scheduler.threads[0].robust_list;
         Ok((Fork { pid, process, has_sockets, gaps, robust_list }, pipes))
     }

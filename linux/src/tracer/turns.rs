@@ -194,7 +194,8 @@ impl Tracer {
     fn resume(&mut self, id: ThreadId, signal: i32) -> Action {
         let process = self.node.process(id);
         process.clock.prepare_run(&process.memory);
-        let (thread, turns) = (self.node.scheduler.thread(id), &self.turns);
+        let thread = self.node.scheduler.thread(id);
+        let turns = &self.turns;
         let tracee = thread.tracee;
         if thread.stops_at_next_call
             || turns.lacks_filter
@@ -215,7 +216,8 @@ impl Tracer {
 
     fn handle_stop(&mut self, id: ThreadId, stop: TraceStop) -> Action {
         let node = &mut self.node;
-        let (tracee, pid) = (node.scheduler.thread(id).tracee, node.scheduler.thread(id).pid);
+        let tracee = node.scheduler.thread(id).tracee;
+        let pid = node.scheduler.thread(id).pid;
         match stop {
             TraceStop::Trapped | TraceStop::Syscall => self.handle_call_stop(id, stop),
             TraceStop::Interrupted => Action::Continue,
@@ -251,7 +253,8 @@ impl Tracer {
 
     /// Handles a stop by the filter, or one at the entry or the exit of any call.
     fn handle_call_stop(&mut self, id: ThreadId, stop: TraceStop) -> Action {
-        let (node, turns) = (&mut self.node, &mut self.turns);
+        let node = &mut self.node;
+        let turns = &mut self.turns;
         let Some(registers) = node.scheduler.thread(id).tracee.registers() else { return Action::Continue };
         if !is_at_entry(&registers) {
             turns.stalls.on_call_exit(id, &registers);
@@ -293,7 +296,8 @@ impl Tracer {
             thread.tracee.postpone_call(RESTART_ALWAYS);
             return self.node.scheduler.yield_to_others(id, Action::Continue);
         }
-        let (action, calls) = (self.dispatch(id, call), &mut self.turns.calls);
+        let action = self.dispatch(id, call);
+        let calls = &mut self.turns.calls;
         if !matches!(action, Action::Return(_) | Action::Attempt) {
             calls.passed += u32::from(is_first_try && action == Action::Continue);
             return action;

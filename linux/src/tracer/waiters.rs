@@ -148,8 +148,8 @@ impl Tracer {
     /// A waiter expects the value 2, and the next words are a count, the holder and the number of users.
     fn find_mutex(&self, call: &Syscall, process: &Process, symbols: &Symbols) -> Option<Blocker> {
         let [address, operation, value, ..] = call.arguments;
-        let (holder, users) =
-            (process.memory.read_u32(address + 8)?.cast_signed(), process.memory.read_u32(address + 12)?);
+        let holder = process.memory.read_u32(address + 8)?.cast_signed();
+        let users = process.memory.read_u32(address + 12)?;
         if operation as i32 & libc::FUTEX_CMD_MASK != libc::FUTEX_WAIT
             || value as u32 != 2
             || holder <= 0

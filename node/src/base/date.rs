@@ -68,7 +68,8 @@ impl FromStr for Date {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Date, String> {
-        let (first, last) = (YEARS.start, YEARS.end - 1);
+        let first = YEARS.start;
+        let last = YEARS.end - 1;
         parse(text).ok_or_else(|| {
             format!("write a date in UTC from {first} to {last}, such as 2030-05-17 or 2030-05-17T08:30:00Z")
         })
@@ -77,7 +78,8 @@ impl FromStr for Date {
 
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (day, seconds) = (self.0 / SECONDS_PER_DAY, self.0 % SECONDS_PER_DAY);
+        let day = self.0 / SECONDS_PER_DAY;
+        let seconds = self.0 % SECONDS_PER_DAY;
         let (year, month, days) =
             months().take_while(|(.., days)| days.start <= day).last().ok_or(fmt::Error)?;
         write!(f, "{year}-{month:02}-{:02}", day - days.start + 1)?;

@@ -241,7 +241,8 @@ mod tests {
 
     #[test]
     fn rates_round_so_that_no_timer_fires_early() {
-        let (twice, tenth) = (Rate::new(2.0).unwrap(), Rate::new(0.1).unwrap());
+        let twice = Rate::new(2.0).unwrap();
+        let tenth = Rate::new(0.1).unwrap();
         assert_eq!(twice.to_local_span(Span::from_nanos(7)), Span::from_nanos(14));
         assert_eq!(twice.to_real_span(Span::from_nanos(7)), Span::from_nanos(4));
         assert_eq!(tenth.to_real_span(Span::from_secs(1)), Span::from_secs(10));

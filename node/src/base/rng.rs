@@ -283,7 +283,8 @@ impl OccurrenceCounter {
     #[inline(never)]
     fn count_earlier_slow_path(&mut self) -> u64 {
         let (pair, previous) = self.pairs.split_last().expect("`record` is called before this function");
-        let (pair, candidates) = (*pair, &previous[self.scan_start..]);
+        let pair = *pair;
+        let candidates = &previous[self.scan_start..];
         if candidates.len() <= MAX_LINEAR_SCAN {
             return count_equal(candidates, pair);
         }

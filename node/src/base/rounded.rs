@@ -58,7 +58,8 @@ impl TimeFormat {
 
     /// Formats an instant in seconds, with the unit.
     pub fn format(self, time: Time) -> String {
-        let (units, per_second) = (self.round(time), 10_u128.pow(self.decimals));
+        let units = self.round(time);
+        let per_second = 10_u128.pow(self.decimals);
         format!("{}.{:02$} s", units / per_second, units % per_second, self.decimals as usize)
     }
 

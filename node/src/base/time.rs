@@ -164,7 +164,8 @@ impl Sub<Time> for Time {
 /// Formats seconds with three decimals, or with six or nine if the instant needs them: "1.250s".
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (secs, nanos) = (self.0 / 1_000_000_000, self.0 % 1_000_000_000);
+        let secs = self.0 / 1_000_000_000;
+        let nanos = self.0 % 1_000_000_000;
         let text = match nanos {
             n if n % 1_000_000 == 0 => format!("{secs}.{:03}s", n / 1_000_000),
             n if n % 1_000 == 0 => format!("{secs}.{:06}s", n / 1_000),
@@ -197,7 +198,8 @@ impl fmt::Display for Offset {
 
 /// Returns `value / unit` as an exact decimal without trailing zeros. `unit` is a power of ten.
 fn format_decimal(value: u64, unit: u64) -> String {
-    let (integer, fraction) = (value / unit, value % unit);
+    let integer = value / unit;
+    let fraction = value % unit;
     if fraction == 0 {
         return integer.to_string();
     }

@@ -71,7 +71,8 @@ impl Topology {
                 vec![me.checked_sub(width), left, right, Some(me + width)]
             }
             Topology::Ring => {
-                let (previous, next) = ((me + node_count - 1) % node_count, (me + 1) % node_count);
+                let previous = (me + node_count - 1) % node_count;
+                let next = (me + 1) % node_count;
                 vec![Some(previous), (next != previous).then_some(next)]
             }
             Topology::Tree | Topology::Tree2 => return tree(node, count, 2),
@@ -161,7 +162,8 @@ impl Topology {
 /// Returns a node's parent, then its children, in a tree of `count` nodes that are numbered breadth first.
 /// Each node has up to `branches` children; `branches` must be at least 1.
 pub fn tree(node: NodeId, count: u32, branches: u32) -> Vec<NodeId> {
-    let (me, branches) = (u64::from(node.0), u64::from(branches));
+    let me = u64::from(node.0);
+    let branches = u64::from(branches);
     let parent = me.checked_sub(1).map(|previous| previous / branches);
     let first_child = me * branches + 1;
     let children = first_child..(first_child + branches).min(u64::from(count)).max(first_child);

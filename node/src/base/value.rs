@@ -292,7 +292,9 @@ fn normalize_spacing(json: &str) -> Result<String, ValueError> {
         return Err(ValueError::TooLong);
     }
     let mut text = String::with_capacity(json.len());
-    let (mut is_in_string, mut is_escaped, mut depth) = (false, false, 0_usize);
+    let mut is_in_string = false;
+    let mut is_escaped = false;
+    let mut depth = 0_usize;
     for c in json.chars() {
         if is_in_string {
             text.push(c);

@@ -138,7 +138,8 @@ impl<'a, N: Node> Context<'a, N> {
     /// Appends up to `k` random peers to `list`, other than `except` and those in `list[start..]`.
     #[inline]
     fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
-        let (me, members) = (self.me(), self.nodes());
+        let me = self.me();
+        let members = self.nodes();
         let except = except.unwrap_or(me);
         let are_all_present = members.present_count() == members.id_count();
         let is_member = |node: NodeId| are_all_present || members.contains(node);

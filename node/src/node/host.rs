@@ -226,7 +226,8 @@ impl<N: Node> Outbox<N> {
 
     /// Adds a sync. A sync without a `timer` blocks the node, so later replies must not move ahead of it.
     pub(super) fn push_sync(&mut self, state: N::Durable, timer: Option<N::Timer>) {
-        let (effects_before, receivers_before) = (self.effects.len(), self.receivers.len());
+        let effects_before = self.effects.len();
+        let receivers_before = self.receivers.len();
         let is_blocking = timer.is_none();
         self.syncs.push(SyncRequest { effects_before, receivers_before, state, timer });
         if is_blocking {
@@ -270,7 +271,8 @@ impl<N: Node> Outbox<N> {
     /// Returns all effects, with one [`Effect::Send`] for each receiver.
     /// A background sync becomes a timer that fires at once.
     pub fn effects(self) -> Vec<EffectOf<N>> {
-        let (mut receivers, mut effects) = (&self.receivers[..], Vec::new());
+        let mut receivers = &self.receivers[..];
+        let mut effects = Vec::new();
         for effect in self.effects {
             match effect {
                 QueuedEffect::SendToMany(count, message) => {

@@ -171,7 +171,8 @@ pub struct Violation {
 impl Violation {
     fn new(name: &'static str, when: &str, time: Time, reason: &str) -> Violation {
         let colon = if reason.is_empty() { "" } else { ": " };
-        let (reason, time) = (printable(reason), format_time(time));
+        let reason = printable(reason);
+        let time = format_time(time);
         let text = format!("the invariant \"{name}\" does not hold {when} at {time}{colon}{reason}");
         Violation { name, text, reason }
     }

@@ -52,7 +52,9 @@ impl SoloHost {
         let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
         let earlier = EarlierInputs::Known(earlier);
         let rng = RngScope { run: keys, incarnation: *incarnation, source, earlier };
-        let (me, now, value_sizes) = (*me, *now, &ValueSizes::NONE);
+        let me = *me;
+        let now = *now;
+        let value_sizes = &ValueSizes::NONE;
         HandlerEnv { me, host_time: now, now, members, adjacency, value_sizes, rng }
     }
 }

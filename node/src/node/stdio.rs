@@ -241,7 +241,9 @@ impl Stdio {
         }
         self.writer.reply(&names[me.index()], caller, &HostResponse::InitOk);
         let ids = names.iter().enumerate().map(|(index, name)| (name.clone(), NodeId(index as u32)));
-        let (ids, calls, open_requests) = (ids.collect(), BTreeMap::new(), BTreeMap::new());
+        let ids = ids.collect();
+        let calls = BTreeMap::new();
+        let open_requests = BTreeMap::new();
         let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
         if let InitState::Waiting { lines, .. } = std::mem::replace(&mut self.state, running) {
             lines.iter().for_each(|text| self.handle_line(text, now));

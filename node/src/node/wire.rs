@@ -383,7 +383,8 @@ pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
     let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
     let open_body = body.strip_suffix('}').expect("the body of a message is a JSON object");
     let reply_to = in_reply_to.map_or(String::new(), |id| format!(", \"in_reply_to\": {id}"));
-    let (src, dest) = (quote(src), quote(dest));
+    let src = quote(src);
+    let dest = quote(dest);
     let text = format!(
         "{{\"src\": {src}, \"dest\": {dest}, \"body\": {open_body}{reply_to}, \"msg_id\": {msg_id}}}}}\n"
     );

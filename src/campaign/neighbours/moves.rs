@@ -104,7 +104,8 @@ fn distance(a: Time, b: Time) -> u64 {
 pub(super) fn move_fault(scenario: &mut Scenario, index: usize, at: Time) {
     let fault = &mut scenario.faults[index];
     if let FaultKind::Aimed(aimed) = &fault.fault {
-        let (nodes, lasts) = (aimed.nodes.clone(), Some(aimed.down));
+        let nodes = aimed.nodes.clone();
+        let lasts = Some(aimed.down);
         let outage =
             if aimed.fault == Outage::Kill { FaultKind::Kill(nodes) } else { FaultKind::Crash(nodes) };
         *fault = Fault { at, lasts, fault: outage };

@@ -10,7 +10,9 @@ use crate::base::text::printable;
 pub(super) fn format_suite(suite: &Suite, elapsed: Duration) -> String {
     let count = |element| suite.cases.iter().filter(|case| element_of(case.outcome) == Some(element)).count();
     let [failures, errors, skipped] = ["failure", "error", "skipped"].map(count);
-    let (name, tests, seconds) = (escape(&suite.name), suite.cases.len(), elapsed.as_secs_f64());
+    let name = escape(&suite.name);
+    let tests = suite.cases.len();
+    let seconds = elapsed.as_secs_f64();
     let totals = format!(r#"tests="{tests}" failures="{failures}" errors="{errors}" time="{seconds:.3}""#);
     let mut xml = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n".to_owned();
     _ = writeln!(xml, r#"<testsuites name="rumormill" {totals}>"#);
@@ -34,13 +36,15 @@ fn element_of(outcome: Outcome) -> Option<&'static str> {
 
 /// Writes a `testcase`. `class_name` is already escaped.
 fn write_case(xml: &mut String, class_name: &str, case: &Case) {
-    let (name, seconds) = (escape(&case.name), case.elapsed.as_secs_f64());
+    let name = escape(&case.name);
+    let seconds = case.elapsed.as_secs_f64();
     _ = write!(xml, r#"    <testcase classname="{class_name}" name="{name}" time="{seconds:.3}""#);
     if let Some(file) = &case.file {
         _ = write!(xml, r#" file="{}""#, escape(file));
     }
     let details: String = case.details.lines().map(|line| escape(line) + "\n").collect();
-    let (message, kind) = (escape(&case.message), escape(&case.kind));
+    let message = escape(&case.message);
+    let kind = escape(&case.kind);
     let content = match element_of(case.outcome) {
         None if details.is_empty() => return xml.push_str("/>\n"),
         None => format!("<system-out>{details}</system-out>"),

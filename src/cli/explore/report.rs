@@ -247,7 +247,8 @@ fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
     let node_filter = bounds.nodes.as_ref().map_or(String::new(), |nodes| format!(", only of {nodes}"));
     row("deviations", &format!("{}; from {} until {until}{node_filter}", kinds.join(", "), bounds.from));
     if bounds.kinds.iter().any(|kind| [Kind::Crash, Kind::Wipe, Kind::Pause].contains(kind)) {
-        let (lasting, settle) = (bounds.lasting, base.settle);
+        let lasting = bounds.lasting;
+        let settle = base.settle;
         row("outages", &format!("last {lasting}; the cluster settles for {settle} after the load"));
     } else {
         row("settle", &format!("{} after the load", base.settle));

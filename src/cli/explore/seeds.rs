@@ -79,7 +79,8 @@ pub(super) fn explore_seeds(
     budget: &TimeBudget,
     logs: &LogSettings,
 ) -> Result<SeedCounts, Failure> {
-    let (protocol, is_timed) = (loaded.protocol(), args.stop.duration.is_some());
+    let protocol = loaded.protocol();
+    let is_timed = args.stop.duration.is_some();
     let explore_seed = |seed: u64| {
         let scenario = args.base_scenario(loaded, &Scenario { seed, ..loaded.scenario.clone() });
         let explorer = Explorer::new(protocol, &scenario, bounds.clone());
@@ -111,7 +112,8 @@ pub(super) fn explore_seeds(
     };
     // An exploration can take very long, so `--for` ends those that have begun.
     // After the first of them only failures are counted.
-    let (mut has_gap, mut counted_end) = (false, seeds.start);
+    let mut has_gap = false;
+    let mut counted_end = seeds.start;
     let is_failure = |(_, result): &(u64, SeedResult)| matches!(result, SeedResult::FewestDeviations(_));
     let on_result = |seed_result: (u64, SeedResult)| {
         has_gap |= is_timed && matches!(seed_result.1, SeedResult::Unfinished);
@@ -150,7 +152,9 @@ pub(super) fn explore_seeds(
         counts.shortened = Some(if is_timed { covered.repeated_with(budget_option) } else { covered });
     }
     let base = args.base_scenario(loaded, &Scenario { seed: seeds.start, ..loaded.scenario.clone() });
-    let (bounds, engines, interrupt) = (bounds.clone(), vec![ENGINE], &budget.interrupt);
+    let bounds = bounds.clone();
+    let engines = vec![ENGINE];
+    let interrupt = &budget.interrupt;
     let scope = ExploreScope { loaded, base, bounds, shard: None, engines, interrupt };
     counts.omissions = left_out::list(&scope, &counts.survived);
     match budget.interrupt.is_set() && budget.is_expired.load(Ordering::Relaxed) {

@@ -153,7 +153,8 @@ pub(in crate::cli) fn merge_shards(
     if let Merged::Stopped(_) = merged {
         return Err(Failure::interrupted("interrupted; the same command continues where it stopped"));
     }
-    let (base, engines) = (loaded.scenario.clone(), manifest.engines.clone());
+    let base = loaded.scenario.clone();
+    let engines = manifest.engines.clone();
     let scope = ExploreScope { loaded, base, bounds, shard: None, engines, interrupt: &interrupt };
     report::print_report(
         &scope,

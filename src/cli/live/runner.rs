@@ -104,7 +104,8 @@ impl Job {
         latest_id: &AtomicU64,
         grace: &OnceCell<Span>,
     ) -> Result<String, String> {
-        let (scenario, started_at) = (&self.scenario, now());
+        let scenario = &self.scenario;
+        let started_at = now();
         let check_cancelled = || {
             if latest_id.load(Ordering::Relaxed) != self.id {
                 return Err("a newer change has replaced this one".to_owned());

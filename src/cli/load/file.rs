@@ -19,7 +19,8 @@ pub(in crate::cli) fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Fai
     }
     let to_failure = |error| Failure::io(name, &error);
     let file = File::open(path).map_err(to_failure)?;
-    let (length, mut bytes) = (file.metadata().map_err(to_failure)?.len(), Vec::new());
+    let length = file.metadata().map_err(to_failure)?.len();
+    let mut bytes = Vec::new();
     if length <= MAX_SCENARIO_BYTES {
         file.take(MAX_SCENARIO_BYTES + 1).read_to_end(&mut bytes).map_err(to_failure)?;
     }

@@ -99,7 +99,8 @@ impl LibrarySource {
 /// Returns the repository of a checkout in Cargo's cache.
 /// Its path there is `git/checkouts/NAME-HASH/COMMIT`, and `git/db/NAME-HASH` holds the repository.
 fn git_source(checkout: &Path) -> Option<LibrarySource> {
-    let (commit, repository) = (checkout.file_name()?.to_str()?, checkout.parent()?);
+    let commit = checkout.file_name()?.to_str()?;
+    let repository = checkout.parent()?;
     let database = repository.parent()?.with_file_name("db").join(repository.file_name()?);
     // A line has three tab-separated fields. The last is "URL" or "branch 'NAME' of URL".
     let fetch_head = std::fs::read_to_string(database.join("FETCH_HEAD")).ok()?;

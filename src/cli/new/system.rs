@@ -19,7 +19,8 @@ const FILES: [(&str, &str); 2] = files!["rumormill.toml", "server.py"];
 /// Writes the files into a new folder, or else into the working directory.
 /// Returns the next steps for the user.
 pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
-    let (folder, schema) = (folder.filter(|name| !["", "."].contains(name)), schema());
+    let folder = folder.filter(|name| !["", "."].contains(name));
+    let schema = schema();
     let files = FILES.into_iter().chain([("rumormill.schema.json", schema.as_str())]);
     let files = files.map(|(name, text)| (Path::new(folder.unwrap_or_default()).join(name), text));
     let (change_folder, program) = match folder {

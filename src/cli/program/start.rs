@@ -18,7 +18,8 @@ use crate::test_mode::freeze_in_tests;
 impl ExternalProgramArgs {
     /// Returns the program of `--bin`.
     pub(in crate::cli) fn to_program(&self) -> Result<Program, Failure> {
-        let (path, args) = (self.path().to_owned(), self.args.clone());
+        let path = self.path().to_owned();
+        let args = self.args.clone();
         // A name without a folder is not checked, because the system looks it up in PATH.
         if path.components().count() > 1 {
             check_program(&self.syntax.format_program(path.display()), &path)?;
@@ -62,8 +63,8 @@ impl ExternalProgramArgs {
             Some(deployment) => Software::Servers(deployment),
             None => Software::Program(self.to_program()?),
         };
-        let (disk, variables) =
-            (self.to_disk_options(deployment)?, choose_variables(options, deployment)?.into());
+        let disk = self.to_disk_options(deployment)?;
+        let variables = choose_variables(options, deployment)?.into();
         let secrets = deployment.map(|deployment| system_file::list_secrets(deployment, &options.env));
         let secrets = secrets.unwrap_or_default();
         Ok(System { software, has_sockets: self.has_sockets(), disk, variables, secrets, probe_date })

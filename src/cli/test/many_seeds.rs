@@ -115,7 +115,8 @@ fn explain_first_failure(
     let ScenarioRun { scenario, summary } = &sorted.first;
     // Seeds run without observers.
     // One more run gives the diagram, the page and the saved scenario, and shows whether the failure repeats.
-    let (html, is_drawn) = (&test.args.html, !test.args.shrink);
+    let html = &test.args.html;
+    let is_drawn = !test.args.shrink;
     let page_window = (is_drawn && html.html.is_some()).then_some(Window::ALL);
     let options = RecordOptions { wants_timeline: is_drawn, page_window, ..RecordOptions::default() };
     let mut run = failing.run(options, test.interrupt).ok();

@@ -145,7 +145,8 @@ impl RealTimeTest<'_> {
         log_seed: Option<u64>,
         tracer: &mut Option<FileTracer>,
     ) -> Result<Option<RecordedRun>, Failure> {
-        let (judge, program) = (self.loaded.registry_entry.judge, &self.args.program.to_program()?);
+        let judge = self.loaded.registry_entry.judge;
+        let program = &self.args.program.to_program()?;
         let logs = self.args.logs.to_settings()?;
         let logs = log_seed.map(|seed| logs.with_seed(seed)).unwrap_or(logs);
         let scenario = Scenario { seed, ..self.loaded.scenario.clone() };
@@ -154,7 +155,9 @@ impl RealTimeTest<'_> {
             return Err(Failure::usage(format!("workload.{}.size: {text}", scenario.workload.name)));
         }
         let setup = judge.setup(&scenario).with_node_ids(&self.nodes);
-        let (storm_end, settled, members) = (setup.storm_end, setup.end, setup.members.clone());
+        let storm_end = setup.storm_end;
+        let settled = setup.end;
+        let members = setup.members.clone();
         let mut recorder = Some(Recorder::for_page(Window::ALL));
         let new_traffic = || Traffic::new(members.id_count(), setup.network.regions.clone(), None);
         let mut traffic = self.loaded.scenario.measures_bytes().then(new_traffic);
@@ -222,7 +225,8 @@ impl RealTimeTest<'_> {
         out: &mut dyn Write,
     ) -> CliResult {
         let Args { html, trace, .. } = self.args;
-        let (trace, scenario) = (trace.as_deref(), &self.scenario(seed));
+        let trace = trace.as_deref();
+        let scenario = &self.scenario(seed);
         let started_at = now();
         let mut tracer = tracing::begin_trace(trace, scenario)?;
         let result = self.run(seed, log_seed, &mut tracer)?;

@@ -16,7 +16,8 @@ pub(super) trait Replay {
 /// Returns the operations to draw: of a long history the cited ones and the last before the violation, or
 /// else the first ones.
 pub(super) fn select<W: Workload>(operations: Translation<W>, evidence: Option<&Evidence>) -> Translation<W> {
-    let (mut end, mut cited) = (0, IndexSet::default());
+    let mut end = 0;
+    let mut cited = IndexSet::default();
     if let Some(evidence) = evidence {
         end = operations.entries.partition_point(|entry| entry.invoked.at <= evidence.certain_at);
         let of_proof = evidence.proof.iter().flat_map(|proof| proof.operations());

@@ -27,7 +27,8 @@ impl History<'_> {
         for (entry, number, key) in translate::<W>(self)?.into_rows() {
             by_key.entry(key.clone()).or_default().push(entry, number, key);
         }
-        let (key_count, mut verdicts) = (by_key.len(), Vec::new());
+        let key_count = by_key.len();
+        let mut verdicts = Vec::new();
         let rank = |verdict| {
             [Verdict::Unknown, Verdict::Pass, Verdict::Fail].iter().position(|other| *other == verdict)
         };

@@ -49,7 +49,8 @@ fn with_initial_writes(operations: Translation<LinKv>, initial: &Value) -> Trans
     let mut all = Translation::default();
     let first_free_number = operations.numbers.iter().max().map_or(0, |last| last + 1);
     for first in operations.entries.iter().filter(|entry| keys.insert(entry.request.key())) {
-        let (key, count) = (first.request.key(), all.entries.len());
+        let key = first.request.key();
+        let count = all.entries.len();
         let [invoked, completed] =
             [0, 1].map(|side| HistoryIndex { index: 2 * count as u64 + side, at: Time::ZERO });
         let request = Request::Write { key: key.clone(), value: initial.clone() };

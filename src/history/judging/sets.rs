@@ -91,7 +91,8 @@ fn is_answered_read<W: ReadsSet>(entry: &EntryOf<W>) -> bool {
 fn find_other_last_reads<W: ReadsSet>(entries: &[EntryOf<W>]) -> Vec<usize> {
     let adds =
         entries.iter().filter(|entry| !W::is_read(&entry.request) && matches!(entry.outcome, Outcome::Ok(_)));
-    let (last_add, mut clients) = (adds.map(|add| add.completed).max(), IndexSet::default());
+    let last_add = adds.map(|add| add.completed).max();
+    let mut clients = IndexSet::default();
     let is_last_read = |position: &usize| {
         let entry = &entries[*position];
         clients.insert(entry.client)

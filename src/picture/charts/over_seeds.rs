@@ -53,7 +53,8 @@ impl SeedValues {
     /// Returns up to `MAX_DOTS` values at evenly spaced ranks.
     /// Each comes with a sideways offset from 0 to 10, so that dots overlap less.
     fn dots(&self) -> impl Iterator<Item = (f64, u32)> {
-        let (count, last) = (self.sorted.len().min(MAX_DOTS), self.sorted.len() - 1);
+        let count = self.sorted.len().min(MAX_DOTS);
+        let last = self.sorted.len() - 1;
         let rank = move |dot: usize| dot * last / (count - 1).max(1);
         (0..count).map(move |dot| (self.sorted[rank(dot)], (5 + 7 * dot as u32) % 11))
     }
@@ -125,10 +126,12 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
     let mut drawing = Drawing::default();
     draw_x_grid(&mut drawing, STRIP_HEIGHT * settings.len() as u32, label_ticks(column, &marks, x));
     for (index, setting) in settings.iter().enumerate() {
-        let (top, Quantiles { p50, .. }) = (STRIP_HEIGHT * index as u32, setting.quantiles);
+        let top = STRIP_HEIGHT * index as u32;
+        let Quantiles { p50, .. } = setting.quantiles;
         drawing.text(0, top + 12, Anchor::Start, "strong", &shorten_label(&setting.name));
         drawing.text(x(p50), top + 57, Anchor::Middle, "", &format_value(column, p50));
-        let (mut dots, mut ticks) = (String::new(), String::new());
+        let mut dots = String::new();
+        let mut ticks = String::new();
         setting.dots().for_each(|(value, jitter)| _ = write!(dots, "M{} {}h0", x(value), 20 + jitter));
         setting.tail_marks().for_each(|(_, value)| _ = write!(ticks, "M{} 17v18", x(value)));
         let ends = setting.interval.map(|ends| ends.map(x));
@@ -168,7 +171,9 @@ pub(in crate::picture) fn line_chart(
     draw_y_grid(&mut drawing, HEIGHT, label_ticks(column, &marks, y));
     draw_x_grid(&mut drawing, HEIGHT, points().map(|(x, setting)| (x, setting.name.clone())).collect());
     let jitter_width = (150 / settings.len() as u32).min(30);
-    let (mut dots, mut ticks, mut bars) = (String::new(), String::new(), String::new());
+    let mut dots = String::new();
+    let mut ticks = String::new();
+    let mut bars = String::new();
     for (x, setting) in points() {
         // The dots lie beside the error bar, so that they do not hide it.
         for (value, jitter) in setting.dots() {

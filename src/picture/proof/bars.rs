@@ -131,7 +131,9 @@ enum States {
 fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], states: States, run: &Recording) {
     let axis = OrdinalAxis::new(bars);
     // The texts come last, so that they cover the line.
-    let (mut texts, mut points, mut misfit) = (Vec::new(), Vec::new(), None);
+    let mut texts = Vec::new();
+    let mut points = Vec::new();
+    let mut misfit = None;
     let mut top = drawing.height();
     for Bar { operation, role, step } in bars {
         if let Some(skipped) = step.map(|step| step.skipped).filter(|skipped| *skipped > 0) {
@@ -149,7 +151,8 @@ fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], states: States, run: &Reco
             lines.extend(wrap(&format!("then {}", step.after), MAX_LINE_CHARS));
         }
         let height = LINE_HEIGHT * lines.len() as u32 + STRIP_HEIGHT;
-        let (middle, [from, until]) = (top + height - STRIP_HEIGHT / 2 - 2, axis.extent(operation));
+        let middle = top + height - STRIP_HEIGHT / 2 - 2;
+        let [from, until] = axis.extent(operation);
         draw_row(drawing, top, height, row_class, operation);
         let bar_class = if end_of(operation).is_some() { bar_class } else { &format!("{bar_class} open") };
         drawing.band([from, until], middle - BAR_HEIGHT / 2, BAR_HEIGHT, bar_class, "");
@@ -208,7 +211,8 @@ impl OrdinalAxis {
         }
         // The sort is stable, so a request stays before an answer of the same instant.
         events.cold_sort_by_key(|(event, _)| *event);
-        let (mut steps, mut position) = (Vec::new(), 0);
+        let mut steps = Vec::new();
+        let mut position = 0;
         for (_, distance_to_next) in &events {
             steps.push(position);
             position += distance_to_next;

@@ -51,7 +51,8 @@ pub(super) fn draw_cycle(proof: &CycleProof, evidence: &Evidence, run: &Recordin
         draw_transaction(drawing, operation, class, &title, &keys);
         Some(())
     };
-    let (mut drawing, mut arrows) = (Drawing::default(), String::new());
+    let mut drawing = Drawing::default();
+    let mut arrows = String::new();
     add_paragraph(&mut drawing, "quiet", "Each transaction had to come before the next.");
     let entry = drawing.height() + LINE_HEIGHT;
     for (number, edge) in (1..).zip(proof.edges.iter().take(MAX_TRANSACTIONS)) {
@@ -65,7 +66,8 @@ pub(super) fn draw_cycle(proof: &CycleProof, evidence: &Evidence, run: &Recordin
     }
     if proof.edges.len() > MAX_TRANSACTIONS {
         let more = format_count((proof.edges.len() - MAX_TRANSACTIONS) as u64, "more transaction");
-        let (top, text) = (drawing.height(), format!("{more}, and then T{}", start + 1));
+        let top = drawing.height();
+        let text = format!("{more}, and then T{}", start + 1);
         draw_lines(&mut drawing, REASON_TEXT, top, "quiet", &[text]);
         _ = write!(arrows, "V{}", drawing.height() - 4);
     }
@@ -97,7 +99,8 @@ fn draw_transaction(
         lines.into_iter().map(|text| Step { text, is_on_cycle: true }).collect()
     });
     let title = wrap(title, MAX_LINE_CHARS - 3);
-    let (top, height) = (drawing.height(), LINE_HEIGHT * (title.len() + steps.len()) as u32 + 10);
+    let top = drawing.height();
+    let height = LINE_HEIGHT * (title.len() + steps.len()) as u32 + 10;
     drawing.band(BOX, top, height, "box", "");
     draw_row(drawing, top, height, class, operation);
     let mut baseline = draw_lines(drawing, STEP_TEXT, top + 4, "strong bare", &title) - 2;
@@ -124,7 +127,8 @@ fn draw_reason(drawing: &mut Drawing, edge: &DependencyEdge) -> u32 {
         DependencyKind::Realtime => " (real time)",
         _ => "",
     };
-    let (top, claim) = (drawing.height() + 5, format!("T{} before T{}{kind}", edge.from + 1, edge.to + 1));
+    let top = drawing.height() + 5;
+    let claim = format!("T{} before T{}{kind}", edge.from + 1, edge.to + 1);
     let top = draw_lines(drawing, REASON_TEXT, top, "bad", &[claim]);
     draw_lines(drawing, REASON_TEXT, top, "", &wrap(&edge.reason, MAX_LINE_CHARS));
     drawing.add_space(10);

@@ -41,7 +41,8 @@ type LabelOffset = Option<(f64, i32)>;
 /// Returns the markup of the elements. With a width in pixels, labels that do not fit are left out.
 pub(super) fn to_markup(elements: &[SvgElement], width: Option<u32>, height: u32) -> String {
     let offsets = width.map(|width| {
-        let (mut labels, mut obstacles) = (Vec::new(), Vec::new());
+        let mut labels = Vec::new();
+        let mut obstacles = Vec::new();
         collect_boxes(elements, width, 0.0, &mut labels, &mut obstacles);
         place_labels(&labels, &obstacles, [width, height])
     });
@@ -116,7 +117,8 @@ fn place_labels(
 ) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
     order.cold_sort_by_key(|index| priority(&labels[*index].0.class));
-    let (mut offsets, mut occupied): (Vec<LabelOffset>, Vec<Rect>) = (vec![None; labels.len()], Vec::new());
+    let mut offsets: Vec<LabelOffset> = vec![None; labels.len()];
+    let mut occupied: Vec<Rect> = Vec::new();
     for index in order {
         let (label, rect) = labels[index];
         // Move the label inside the drawing. If it is too wide, its start stays visible.

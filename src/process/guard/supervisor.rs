@@ -49,7 +49,8 @@ const STOPPED: usize = 1;
 /// If a system call for the setup fails.
 pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Result<u8> {
     let (mut wakeups, waker) = UnixStream::pair()?;
-    let (should_exit, target_state) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(RUNNING)));
+    let should_exit = Arc::new(AtomicBool::new(false));
+    let target_state = Arc::new(AtomicUsize::new(RUNNING));
     for signal in [SIGTERM, SIGHUP, SIGINT] {
         flag::register(signal, Arc::clone(&should_exit))?;
     }

@@ -103,7 +103,8 @@ impl RealTimeProcess {
         let node = destination.node;
         let (handle, (stdin, stdout, stderr)) = ProcessHandle::spawn(program, None)?;
         let (stdin_queue, receiver) = sync_channel(MAX_UNREAD_LINES);
-        let (sender, budget) = (sender.clone(), Semaphore::default());
+        let sender = sender.clone();
+        let budget = Semaphore::default();
         let emit = move |event: StdoutEvent| {
             let permit = budget.acquire_line(event.text_bytes());
             sender.send(NodeOutput { node, incarnation, event, permit }).is_ok()

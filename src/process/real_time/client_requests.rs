@@ -34,7 +34,8 @@ impl Runner<'_> {
 
     /// Schedules the delivery of a client's request, and the request's timeout.
     fn send_request(&mut self, operation: usize) {
-        let (now, client) = (self.now(), self.clients.entry(operation).client);
+        let now = self.now();
+        let client = self.clients.entry(operation).client;
         let Operation { node, ref request, effect, .. } = self.clients.schedule()[operation];
         self.observer.see(now, &TraceEvent::Invoke(operation, client, node, request, effect));
         let arrives_at = self.network.client_due(client.0, node, RpcDirection::Request, now);
@@ -135,12 +136,14 @@ impl Runner<'_> {
 
     /// Handles a response that arrives after the client's timeout.
     fn handle_late_response(&mut self, node: NodeId, operation: usize, sent_at: Time, body: &str) {
-        let (now, client) = (self.now(), self.clients.entry(operation).client);
+        let now = self.now();
+        let client = self.clients.entry(operation).client;
         self.clients.late += 1;
         self.observer.see(now, &TraceEvent::Late(operation, client, node));
         // The node is not to blame if the request was delayed on its way, or if the node was paused or had to
         // wait for a CPU.
-        let (elapsed, was_paused) = (now.since(sent_at), self.host(node).resumed_at > sent_at);
+        let elapsed = now.since(sent_at);
+        let was_paused = self.host(node).resumed_at > sent_at;
         if elapsed <= self.timeout || was_paused || self.is_checking || self.report_if_starved(node, sent_at)
         {
             return;

@@ -87,7 +87,8 @@ impl Runner<'_> {
         let line = format_line(self.next_line_id, &src, node, "", body).into_bytes();
         self.next_line_id += 1;
         self.sample_cpu(node);
-        let (now, host) = (self.now(), &mut self.hosts[node.index()]);
+        let now = self.now();
+        let host = &mut self.hosts[node.index()];
         let Some(process) = &host.process else { return WriteOutcome::Refused };
         log_message(self.log_sink.as_deref(), now, LineKind::Received, node, &line);
         host.last_input.set(&line);
@@ -176,7 +177,8 @@ impl Runner<'_> {
                     let cause = truncate_chars(cause.trim(), MAX_STDERR_CHARS);
                     format!("the node wrote to stderr (--log-stderr shows all): {cause}")
                 });
-            let (at, last_input) = (self.now(), self.host(node).last_input.to_text());
+            let at = self.now();
+            let last_input = self.host(node).last_input.to_text();
             let end = to_process_end(status);
             self.incidents.failures.push(ProgramFailure { node, at, end, stderr: stderr_tail, last_input });
             self.observer.report_logs(at);

@@ -40,8 +40,10 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
         ..Setup::new(setup.seed, count, setup.config.clone())
     };
     lock(servers).begin_boot();
-    let (mut sim, cancellation) = (Sim::new(boot_setup, ()), Cancellation::new());
-    let (began, mut next_note) = (read_clock(), extend_in_tests(FIRST_NOTE_DELAY));
+    let mut sim = Sim::new(boot_setup, ());
+    let cancellation = Cancellation::new();
+    let began = read_clock();
+    let mut next_note = extend_in_tests(FIRST_NOTE_DELAY);
     let problem = run_until(&mut sim, setup.max_events, || {
         let servers = &mut *lock(servers);
         servers.site.report_forbidden_line();
@@ -84,7 +86,9 @@ impl Servers {
         self.site.run.boot_time = Some(boot_time);
         if self.readiness.stage != Stage::Running || self.site.run.first_violation().is_some() {
             (self.readiness.stage, self.site.agenda) = (Stage::Failed, Agenda::default());
-            let (operations, faults, deviations) = (Vec::new(), Vec::new(), Vec::new());
+            let operations = Vec::new();
+            let faults = Vec::new();
+            let deviations = Vec::new();
             return Setup { operations, faults, deviations, end: Time::ZERO, ..setup };
         }
         // Otherwise the processes would end with the nodes of this simulation.

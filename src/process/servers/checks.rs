@@ -154,7 +154,8 @@ impl Checks {
         clients: &mut Clients,
         ctx: &NodeContext<'_>,
     ) {
-        let (machines, clocks) = (&site.machines, read_clocks_of_check(site, ctx.host_time()));
+        let machines = &site.machines;
+        let clocks = read_clocks_of_check(site, ctx.host_time());
         if let (None, Some(disks)) = (&self.shell, &machines.disks) {
             match HostShell::start(
                 machines.pool,
@@ -186,7 +187,8 @@ impl Checks {
         input: StepInput<'_>,
         ctx: &NodeContext<'_>,
     ) {
-        let (now, clocks) = (ctx.host_time(), read_clocks_of_check(site, ctx.host_time()));
+        let now = ctx.host_time();
+        let clocks = read_clocks_of_check(site, ctx.host_time());
         let Some(shell) = &mut self.shell else { return };
         let step = match shell.step(clocks, input) {
             Ok(step) => step,

@@ -118,7 +118,8 @@ impl Clients {
         index: usize,
         clocks: ClockReading,
     ) -> Result<ClientProcess, StartError> {
-        let (pool, client) = (site.machines.pool, &self.list[index]);
+        let pool = site.machines.pool;
+        let client = &self.list[index];
         let mut invocation = pool.invocation.clone();
         match HttpClient::to_program(site.deployment, client.node, self.timeout) {
             Some(program) => invocation.program = program,
@@ -163,11 +164,13 @@ impl Clients {
         packet: Option<&str>,
         ctx: &mut NodeContext<'_>,
     ) {
-        let (me, now) = (ctx.me(), ctx.host_time());
+        let me = ctx.me();
+        let now = ctx.host_time();
         let place = self.host_of_client(site, index);
         let clocks = self.read_client_clocks(site, index, now);
         let stepped = site.machines.faults.apply_steps(place, now, clocks);
-        let (kind, client) = (self.kind, &mut self.list[index]);
+        let kind = self.kind;
+        let client = &mut self.list[index];
         let is_due = |request: &&mut OpenRequest| {
             !request.is_written
                 && packet.is_none()
@@ -178,7 +181,8 @@ impl Clients {
             request.is_written = true;
             format!("{}\n", request.body.text)
         });
-        let (name, host) = (client.name, client.host());
+        let name = client.name;
+        let host = client.host();
         let (mut process, startup) = match client.process.take() {
             Some(process) => (process, Ok(())),
             None if line.is_none() => {

@@ -534,7 +534,8 @@ impl Clients {
 
     /// Kills the clients that run on a node which goes down.
     pub(super) fn kill_clients_on_node(&mut self, site: &Site, ctx: &mut NodeContext<'_>) {
-        let (me, are_on_nodes) = (ctx.me(), site.has_clients_on_nodes());
+        let me = ctx.me();
+        let are_on_nodes = site.has_clients_on_nodes();
         for client in self.list.iter_mut().filter(|client| are_on_nodes && client.node == me) {
             client.process = None;
             if let Some(request) = client.request.take_if(|request| request.is_written) {

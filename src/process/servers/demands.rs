@@ -171,7 +171,9 @@ impl Checks {
         };
         let writes = list_own_writes(site, name, check, listing, history, &is_due);
 
-        let (writes, outputs, has_faults) = (&writes[..], &listing.pages()[..], site.has_faults());
+        let writes = &writes[..];
+        let outputs = &listing.pages()[..];
+        let has_faults = site.has_faults();
         let objection = if matches!(check.demand, Demand::OnceIn { .. }) {
             let may_have_more_pages =
                 listing.parts.iter().all(|part| part.read.is_some() && part.pages.len() == 1);

@@ -152,7 +152,9 @@ impl Exits {
 impl Servers {
     /// Handles the end of a server if its role or a fault provides for it. Returns whether one does.
     pub(super) fn accept_end(&mut self, ctx: &NodeContext<'_>) -> bool {
-        let (me, now, role) = (ctx.me(), ctx.host_time(), self.site.role_of(ctx.me()));
+        let me = ctx.me();
+        let now = ctx.host_time();
+        let role = self.site.role_of(ctx.me());
         let Some(end) = find_end_of_server(&self.site, me).filter(|end| !is_fatal(&self.site, *end, me))
         else {
             return false;
@@ -160,8 +162,8 @@ impl Servers {
         let may_leave = may_leave(&self.site, me, end);
         let is_done = (may_leave || role.restart) && end == ProcessEnd::Exited(0);
         let excuse = if is_done { None } else { self.site.machines.find_excuse(me, end) };
-        let (start_count, server) =
-            (self.site.run.startups[me.index()].start_count, &mut self.site.nodes[me.index()]);
+        let start_count = self.site.run.startups[me.index()].start_count;
+        let server = &mut self.site.nodes[me.index()];
         if server.is_stopping {
             self.end_stop(me, end, now);
         } else if role.restart {
@@ -304,7 +306,8 @@ pub(super) fn report_server_failure(site: &mut Site, node: NodeId, now: Time, fa
     let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);
     shell.process.stderr_log.flush();
     let log = shell.process.stderr_log.last_lines();
-    let (server, start_count) = (&site.nodes[node.index()], site.run.startups[node.index()].start_count);
+    let server = &site.nodes[node.index()];
+    let start_count = site.run.startups[node.index()].start_count;
     let command = site.server_command(node).unwrap_or_default();
     let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
     if advice.is_empty() && end.is_some() && site.role_of(node).may_exit && site.run.boot_time.is_some() {

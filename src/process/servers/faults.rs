@@ -72,15 +72,16 @@ impl Servers {
             lock_driver(driver).see_end_of_action(ctx.me());
         }
         let Some((action, Some(command))) = self.site.find_action(index) else { return };
-        let (name, status) = (printable(&action.name), end.status);
+        let name = printable(&action.name);
+        let status = end.status;
         for line in &end.stderr {
             self.site.write_remark(&name, line, ctx);
         }
         if status == 0 {
             self.site.faults.untouched.remove(&index);
         } else if let Some(advice) = advise_on_shell_status(command, status) {
-            let (text, log) =
-                (format!("actions.{name} exited with status {status}{advice}"), end.stderr.clone());
+            let text = format!("actions.{name} exited with status {status}{advice}");
+            let log = end.stderr.clone();
             self.site.report_with_logs(
                 ctx.me(),
                 ctx.host_time(),

@@ -67,7 +67,8 @@ impl Comparison<'_> {
         let counts = finder.count_listed(self.outputs, self.check.layout.ids.as_ref());
         let (write, flaw) = writes.values().find_map(|write| Some((write, find_flaw(write, &counts)?)))?;
 
-        let (name, listing) = (shorten(&write.id), self.listing);
+        let name = shorten(&write.id);
+        let listing = self.listing;
         let mut text = match flaw {
             Flaw::Lost => format!("{name} was acknowledged, but is not in {listing}"),
             Flaw::Repeated => format!("{name} is {} times in {listing}", counts[&*write.id]),

@@ -159,7 +159,8 @@ impl Clients {
             words.trim_end_matches('.'),
             self.advise_on_connecting(site, *node)
         );
-        let (node, logs) = (*node, vec![(format!("The stderr of {client} ends with"), log.clone())]);
+        let node = *node;
+        let logs = vec![(format!("The stderr of {client} ends with"), log.clone())];
         site.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
     }
 

@@ -53,7 +53,8 @@ pub(crate) struct Preparer<'a> {
 impl Preparer<'_> {
     /// Returns the lines that `command` prints when it is asked for this many requests.
     pub(crate) fn print_requests(&self, command: &str, scenario: &Scenario, count: u64) -> Lines {
-        let (seed, start_date) = (scenario.seed, scenario.start_date.unwrap_or(Date::DEFAULT));
+        let seed = scenario.seed;
+        let start_date = scenario.start_date.unwrap_or(Date::DEFAULT);
         let kept = &self.pool.preparations.requests;
         if let Some(lines) = lock(kept).get(&(seed, count, start_date)) {
             return lines.clone();
@@ -78,7 +79,8 @@ impl Preparer<'_> {
 
     /// Lets the disks of a run begin with the data of each role's `prepare`.
     pub(crate) fn prepare_disks(&self, disks: &Disks, scenario: &Scenario) -> Result<(), PreparationError> {
-        let (deployment, start_date) = (self.deployment, scenario.start_date.unwrap_or(Date::DEFAULT));
+        let deployment = self.deployment;
+        let start_date = scenario.start_date.unwrap_or(Date::DEFAULT);
         for node in scenario.members().iter() {
             let role = deployment.role_of(node);
             let Some(command) = &deployment.role(role).prepare else { continue };
@@ -139,7 +141,8 @@ impl Preparer<'_> {
             match (step.ended_task, step.wake_up) {
                 (Some(end), _) if end.status == 0 => return Ok((end, disks)),
                 (Some(end), _) => {
-                    let (status, lines) = (end.status, end.last_lines());
+                    let status = end.status;
+                    let lines = end.last_lines();
                     let advice = advise_on_end(command, ProcessEnd::Exited(status), &lines);
                     return Err(to_error(format!("exited with status {status}{advice}"), lines));
                 }

@@ -194,7 +194,8 @@ impl Readiness {
 
     /// Begins the next step of a role's boot if the present one is over. Returns whether it was.
     fn advance_role(&mut self, site: &mut Site, id: RoleId, now: Time) -> bool {
-        let (role, mut nodes) = (site.deployment.role(id), self.list_booting(site));
+        let role = site.deployment.role(id);
+        let mut nodes = self.list_booting(site);
         nodes.retain(|node| site.roles[node.index()] == id);
         let is_done =
             |name: &String| self.role_stages[site.deployment.find_role(Some(name)).0] == RoleStage::Done;
@@ -253,8 +254,11 @@ impl Readiness {
 
     /// Follows the ports and the log of a server after a step. Returns whether it has opened a port.
     pub(super) fn observe_ports(&mut self, site: &mut Site, ctx: &NodeContext<'_>) -> bool {
-        let (me, now, role) = (ctx.me(), ctx.host_time(), site.role_of(ctx.me()));
-        let (server, process) = (&mut site.nodes[me.index()], &site.machines.processes[&me]);
+        let me = ctx.me();
+        let now = ctx.host_time();
+        let role = site.role_of(ctx.me());
+        let server = &mut site.nodes[me.index()];
+        let process = &site.machines.processes[&me];
         let listeners = process.tracer.listeners();
         let has_new_port = listeners.len() > server.listeners.len();
         server.max_listener_count = server.max_listener_count.max(listeners.len());
@@ -310,9 +314,14 @@ impl Readiness {
 
     /// Handles the end of `ready`, of `setup` or of the sync after the boot.
     pub(super) fn end_task(&mut self, site: &mut Site, end: &TaskEnd, ctx: &NodeContext<'_>) {
-        let (node, now, status, output) = (ctx.me(), ctx.host_time(), end.status, end.last_lines());
-        let (deployment, id) = (site.deployment, site.roles[node.index()]);
-        let (role, server) = (site.role_of(node), &mut site.nodes[node.index()]);
+        let node = ctx.me();
+        let now = ctx.host_time();
+        let status = end.status;
+        let output = end.last_lines();
+        let deployment = site.deployment;
+        let id = site.roles[node.index()];
+        let role = site.role_of(node);
+        let server = &mut site.nodes[node.index()];
         match (Task::from_code(end.code), status) {
             (Task::Check | Task::Action(_) | Task::Stop, _) => {}
             (Task::Ready, _) if server.is_ready || server.is_stopping => {}
@@ -465,7 +474,8 @@ pub(super) fn begin_task(site: &mut Site, node: NodeId, task: Task) -> Timer {
 }
 
 pub(super) fn begin_probe(site: &mut Site, node: NodeId, count: u32, now: Time) -> Option<Timer> {
-    let (role, server) = (site.role_of(node), &mut site.nodes[node.index()]);
+    let role = site.role_of(node);
+    let server = &mut site.nodes[node.index()];
     if role.ready.is_none()
         || server.is_ready
         || !server.is_awaited
@@ -534,7 +544,8 @@ pub(super) fn describe_unready(
     nodes: &[NodeId],
     limit: &str,
 ) -> (String, Vec<(String, Vec<String>)>) {
-    let (node, server) = (nodes[0], &site.nodes[nodes[0].index()]);
+    let node = nodes[0];
+    let server = &site.nodes[nodes[0].index()];
     let key = site.deployment.name_key(site.roles[node.index()], "ready");
     let also =
         if nodes.len() > 1 { format!(" (nor did {})", abbreviate_nodes(&nodes[1..])) } else { String::new() };

@@ -81,7 +81,9 @@ impl Clients {
         if site.deployment.clients.http.is_some() && line == PAGE_LINE.as_bytes() {
             return self.begin_next_page(site, index, ctx.host_time());
         }
-        let (me, now, judge) = (ctx.me(), ctx.host_time(), site.run.judge);
+        let me = ctx.me();
+        let now = ctx.host_time();
+        let judge = site.run.judge;
         let name = self.list[index].name;
         site.run.log(LineKind::Sent, &[format!("{name}: ").as_bytes(), line].concat(), ctx);
         if self.stop_awaiting_late_response(site, index, now) {
@@ -157,7 +159,8 @@ impl Clients {
         log: Vec<String>,
         ctx: &NodeContext<'_>,
     ) {
-        let (name, now) = (self.list[index].name, ctx.host_time());
+        let name = self.list[index].name;
+        let now = ctx.host_time();
         let text = format!("at {}, a process of the client {name} {words}", format_time(now));
         site.report_with_logs(
             ctx.me(),
@@ -177,7 +180,8 @@ impl Clients {
         failure: ProcessFailure,
         ctx: &mut NodeContext<'_>,
     ) {
-        let (me, now) = (ctx.me(), ctx.host_time());
+        let me = ctx.me();
+        let now = ctx.host_time();
         if let Some(error) = process.traced.process.spawn_error() {
             return site.run.report_spawn_failure(error, ctx);
         }
@@ -189,7 +193,8 @@ impl Clients {
         };
         let description = process.traced.describe_failure(failure);
         let pipes = &mut process.traced.process;
-        let (end, log) = (to_process_end(pipes.handle.exit_status()), pipes.stderr_log.last_lines());
+        let end = to_process_end(pipes.handle.exit_status());
+        let log = pipes.stderr_log.last_lines();
         let name = self.list[index].name;
         // A stack trace would fill a diagram, so observers get only its cause.
         let destination = site.client_destination(ctx);

@@ -75,7 +75,8 @@ impl Scripts {
     /// Returns the script that runs a task in the background.
     /// It prints the task's output, and then a line with its end.
     pub(super) fn for_task(task: Task, command: &str) -> String {
-        let (command, code) = (in_new_shell(command), task.code());
+        let command = in_new_shell(command);
+        let code = task.code();
         match task {
             // Several may run at once, so each prints its output in one piece.
             Task::Action(_) => with_stderr_apart(&format!("{command} </dev/null 2>&1"), task),
@@ -121,7 +122,8 @@ impl Scripts {
 
     /// Returns the command that tells programs their node, or the node that they talk to.
     pub(super) fn export_variables(&self, node: NodeId) -> String {
-        let (deployment, role) = (self.deployment, self.deployment.role_of(node));
+        let deployment = self.deployment;
+        let role = self.deployment.role_of(node);
         let list = |role: RoleId, to_word: &dyn Fn(NodeId) -> String| {
             deployment.nodes_of(role, &self.members).into_iter().map(to_word).collect::<Vec<_>>().join(" ")
         };

@@ -124,8 +124,8 @@ fn an_error_is_found_among_the_lines_of_one_step() {
     log.add(b"Traceback (most recent call last):\n  File \"n.py\", line 3\nNameError: x\n");
     assert_eq!(log.take_error().unwrap()[2], "NameError: x");
     assert_eq!(log.take_error(), None, "each error is returned once");
-    let (mut incidents, lines) =
-        (ProgramIncidents::default(), ["Traceback", "NameError: x"].map(str::to_owned));
+    let mut incidents = ProgramIncidents::default();
+    let lines = ["Traceback", "NameError: x"].map(str::to_owned);
     let error = |node, stderr| ProgramError { node: NodeId(node), at: None, stderr };
     incidents.add_error(error(0, [lines.clone(), lines.clone()].concat()));
     incidents.add_error(error(1, lines.to_vec()));

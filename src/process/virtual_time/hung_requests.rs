@@ -23,7 +23,8 @@ impl<'a> Silence<'a> {
     pub(super) fn find(history: &'a [Entry<Body, Body>], node: NodeId, started_at: Time) -> Silence<'a> {
         let entries = history.iter().filter(|entry| entry.node == node && entry.invoked.at >= started_at);
         let is_ok = |entry: &Entry<Body, Body>| matches!(entry.outcome, Outcome::Ok(_));
-        let (mut answered_types, mut first_hung) = (IndexSet::default(), None);
+        let mut answered_types = IndexSet::default();
+        let mut first_hung = None;
         for entry in entries.clone().rev() {
             let request_type = body_type(&entry.request.text);
             if is_ok(entry) {

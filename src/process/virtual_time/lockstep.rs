@@ -145,8 +145,10 @@ impl Lockstep {
         mut input: &[u8],
         parse_terminator: impl Fn(&[u8]) -> Option<T>,
     ) -> Result<(Vec<Vec<u8>>, T), ProcessFailure> {
-        let (mut timeout, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
-        let (mut scanned_bytes, mut collected_bytes) = (0, 0);
+        let mut timeout = ProcessTimeout::start(self.timeout);
+        let mut lines = Vec::new();
+        let mut scanned_bytes = 0;
+        let mut collected_bytes = 0;
         // The loop goes on reading after stdin is closed, because the output may show why the program closed
         // stdin.
         let mut is_stdin_closed = false;
@@ -161,7 +163,8 @@ impl Lockstep {
                     input = &[];
                 }
             }
-            let (buffer, mut line_start) = (&mut self.process.output, 0);
+            let buffer = &mut self.process.output;
+            let mut line_start = 0;
             while let Some(newline_offset) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {
                 let line_end = scanned_bytes + newline_offset;
                 let line = &buffer[line_start..line_end];
@@ -200,7 +203,8 @@ impl Lockstep {
     fn wait_for_pipes(&self, has_input: bool) {
         let timeout = Timespec { tv_sec: 0, tv_nsec: POLL_INTERVAL.as_nanos() as i64 };
         let Process { stdin, stdout, stderr, .. } = &self.process;
-        let (readable, writable) = (PollFlags::IN, PollFlags::OUT);
+        let readable = PollFlags::IN;
+        let writable = PollFlags::OUT;
         let mut fds =
             [PollFd::new(stdout, readable), PollFd::new(stderr, readable), PollFd::new(stdin, writable)];
         // The result of `poll` does not matter: the caller tries to read and to write in any case.

@@ -180,7 +180,8 @@ impl MessageNodes {
         let mut lockstep_fields = String::new();
         if self.machines.is_lockstep() {
             // The seed is below 2^53, so that no JSON parser rounds it.
-            let (nanos, seed) = (ctx.now().as_nanos(), ctx.rng().next_word() >> 11);
+            let nanos = ctx.now().as_nanos();
+            let seed = ctx.rng().next_word() >> 11;
             lockstep_fields =
                 format!("\"at\":{}.{:06},\"seed\":{seed},", nanos / 1_000_000, nanos % 1_000_000);
         }
@@ -233,7 +234,8 @@ impl MessageNodes {
     /// Parses and validates a line that the program has printed, and routes the message to a node, a service
     /// or a client.
     fn handle_line(&mut self, line: &[u8], ctx: &mut NodeContext<'_>) {
-        let (me, run) = (ctx.me(), &mut self.run);
+        let me = ctx.me();
+        let run = &mut self.run;
         if let Some(error) = guard::parse_spawn_error(line) {
             return run.report_spawn_failure(error, ctx);
         }
@@ -300,11 +302,13 @@ impl MessageNodes {
             ProcessFailure::OutOfMemory => (ViolationKind::TakesMemory, ProcessEnd::Stopped),
         };
         process.stderr_log.flush();
-        let (stderr, last_input) = (process.stderr_log.last_lines(), process.last_input.to_text());
+        let stderr = process.stderr_log.last_lines();
+        let last_input = process.last_input.to_text();
         if failure == ProcessFailure::Ended && self.restart_if_excused(end, ctx) {
             return;
         }
-        let (node, at) = (ctx.me(), ctx.host_time());
+        let node = ctx.me();
+        let at = ctx.host_time();
         self.run.incidents.failures.push(ProgramFailure { node, at, end, stderr, last_input });
         self.run.report_violation(kind, text, ctx);
     }

@@ -67,7 +67,8 @@ impl NodeClock {
             }
         }
         changes.remove(&Time::MAX);
-        let (mut active, mut periods) = (BTreeMap::new(), Vec::new());
+        let mut active = BTreeMap::new();
+        let mut periods = Vec::new();
         for (start, changed) in changes {
             for (index, skew) in changed {
                 match skew {

@@ -273,7 +273,8 @@ impl SharedRunState {
         let mut nodes = self.lock();
         (nodes.run().processor, nodes.run().log_sink) = (None, None);
         nodes.finish();
-        let (disk_error, run) = (nodes.machines().take_error(), nodes.run());
+        let disk_error = nodes.machines().take_error();
+        let run = nodes.run();
         ProgramDiagnostics {
             problems: run.violations.problems(),
             warnings: run.violations.warnings(),

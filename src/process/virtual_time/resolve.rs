@@ -36,7 +36,8 @@ pub(super) fn resolve(
     print_requests: PrintRequests<'_>,
 ) -> (Scenario, Option<PreparationError>) {
     let mut scenario = with_drawn_system(scenario);
-    let (members, load) = (scenario.members(), Load::of(&scenario));
+    let members = scenario.members();
+    let load = Load::of(&scenario);
     if let Some(nemesis) = scenario.nemesis.take() {
         let faults =
             deployment.to_scope(&members).draw_faults(&nemesis, scenario.seed, load.time_limit).into_iter();
@@ -49,7 +50,8 @@ pub(super) fn resolve(
         add_reads_of_checks(&mut scenario, deployment);
         return (scenario, None);
     }
-    let (mut operations, mut error) = (built_in.drawn(&scenario).operations, None);
+    let mut operations = built_in.drawn(&scenario).operations;
+    let mut error = None;
     if deployment.clients.has_load() && scenario.workload.name == REQUESTS {
         match (load.check_count().map_err(|text| PreparationError { text, quote: None }))
             .and_then(|()| list_requests(deployment, &scenario, load.request_count(), print_requests))
@@ -64,8 +66,8 @@ pub(super) fn resolve(
             Err(cause) => error = Some(cause),
         }
     }
-    let (served, client_count) =
-        (deployment.nodes_of(deployment.served_role(), &members), scenario.client_count());
+    let served = deployment.nodes_of(deployment.served_role(), &members);
+    let client_count = scenario.client_count();
     operations.retain(|_| !served.is_empty());
     for operation in &mut operations {
         operation.node = served[(operation.client % client_count) as usize % served.len()];
@@ -226,14 +228,16 @@ fn parse_requests(
 
 /// Gives the requests random times in their order, and clients in turn.
 fn schedule(requests: Vec<Raw>, scenario: &Scenario, time_limit: Span) -> Vec<ExplicitOperation> {
-    let (mut stream, start) = (Key::new(scenario.seed, "ops").stream(), Time::ZERO + scenario.warmup);
+    let mut stream = Key::new(scenario.seed, "ops").stream();
+    let start = Time::ZERO + scenario.warmup;
     let mut times: Vec<Time> = requests
         .iter()
         .map(|_| start + Span::from_nanos(stream.below(time_limit.as_nanos().max(1))))
         .collect();
     times.sort_unstable();
     scenario.gather_batches(times.iter_mut());
-    let (clients, node) = ((0..scenario.client_count()).cycle(), crate::base::id::NodeId(0));
+    let clients = (0..scenario.client_count()).cycle();
+    let node = crate::base::id::NodeId(0);
     times
         .into_iter()
         .zip(clients)

@@ -97,7 +97,8 @@ impl Protocol for ExternalProtocol {
             scenario
                 .reject_stalls(document, "this program speaks the lockstep protocol, so remove the fault")?;
         }
-        let (program, workload) = (&self.pool.name, &scenario.workload.name);
+        let program = &self.pool.name;
+        let workload = &scenario.workload.name;
         // In a generated name such as "broadcast-gossip", the program replaces the protocol.
         let is_generated = scenario.name == format!("{workload}-{}", scenario.protocol.name);
         let name = if is_generated { format!("{workload}-{program}") } else { scenario.name.clone() };
@@ -248,7 +249,8 @@ impl ExternalProtocol {
         &self,
         scenario: &Scenario,
     ) -> Option<(Scenario, Option<PreparationError>)> {
-        let (system, launcher) = (&self.pool.system, self.pool.launcher.get()?);
+        let system = &self.pool.system;
+        let launcher = self.pool.launcher.get()?;
         let print = |command: &str, scenario: &Scenario, count| {
             launcher.print_requests(system, command, scenario, count)
         };

@@ -165,7 +165,9 @@ impl Process {
 
     /// Creates a `Process` from a running process and the simulator's ends of its pipes.
     pub(super) fn new(handle: ProcessHandle, (stdin, stdout, stderr): Pipes) -> io::Result<Process> {
-        let (output, stderr_log, processor) = (Vec::new(), StderrLog::default(), None);
+        let output = Vec::new();
+        let stderr_log = StderrLog::default();
+        let processor = None;
         // If a call below fails, dropping `process` kills it.
         let process = Process {
             handle,
@@ -233,7 +235,8 @@ impl Process {
 
     /// Reads all available output without blocking.
     pub(super) fn read_output(&mut self) -> Result<(), ProcessFailure> {
-        let (mut chunk, mut result) = ([0; 1 << 13], Ok(()));
+        let mut chunk = [0; 1 << 13];
+        let mut result = Ok(());
         while let Some(count) = try_read(&mut self.stdout, &mut chunk) {
             if count == 0 {
                 result = Err(ProcessFailure::Ended);

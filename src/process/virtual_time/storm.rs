@@ -78,7 +78,8 @@ impl MessageStormLimit {
     }
 
     fn check_counts(&mut self, sim: &Sim<'_, ExternalNode>) -> Option<Problem> {
-        let (now, Counters { delivered, invocations, .. }) = (sim.now(), sim.counters());
+        let now = sim.now();
+        let Counters { delivered, invocations, .. } = sim.counters();
         if now.since(self.window_start) >= Span::from_secs(1) {
             (self.window_start, self.delivered_before_window) = (now, delivered);
         }

@@ -313,7 +313,8 @@ impl Report<'_> {
                 _ => metric.to_string(),
             }
         };
-        let (mut texts, mut of_digest) = (Vec::new(), None);
+        let mut texts = Vec::new();
+        let mut of_digest = None;
         for miss in &self.misses {
             let text = miss.describe(self.summary, &format);
             match miss {
@@ -342,7 +343,8 @@ impl Report<'_> {
 /// Compares the sizes of a scenario before and after shrinking: "shrunk from 311 requests, 5 nodes to 1
 /// request, 2 nodes".
 fn describe_shrinking(before: &Scenario, after: &Scenario) -> String {
-    let (mut from, mut to) = (Vec::new(), Vec::new());
+    let mut from = Vec::new();
+    let mut to = Vec::new();
     for ((old_count, noun), (new_count, _)) in count_parts(before).into_iter().zip(count_parts(after)) {
         if new_count < old_count {
             from.push(format_count(old_count as u64, noun));

@@ -19,7 +19,8 @@ const TRIAL_COUNT: u64 = 10_000;
 /// Returns no rows unless the nodes forward in this way.
 pub(super) fn forwarding_rows(summary: &Summary) -> Option<Vec<Row>> {
     let Forwarding { fanout, neighbours, sent, sent_back } = summary.programs.forwarding.as_ref()?;
-    let (nodes, fanout) = (u64::from(summary.nodes), *fanout as u64);
+    let nodes = u64::from(summary.nodes);
+    let fanout = *fanout as u64;
     let sender = if *sent_back > 0 { Sender::Drawn } else { Sender::LeftOut };
     let loss = |fanout, sender| {
         let setting =

@@ -160,7 +160,8 @@ impl HistoryReport<'_> {
     }
 
     fn sentence(&self) -> String {
-        let (summary, counts) = (&self.judgement.summary, self.history.count_outcomes());
+        let summary = &self.judgement.summary;
+        let counts = self.history.count_outcomes();
         // The figures of a history are not meaningful, so the workload gets only this count.
         let mut figures = RunFigures::default();
         figures.succeeded = counts.ok;

@@ -102,7 +102,8 @@ impl SeedsReport<'_> {
 
     /// Returns the short report for seeds of which none failed and none had an unknown verdict.
     pub(crate) fn pass_text(&self, terminal: Terminal, elapsed: Duration) -> String {
-        let (stats, requested_runs) = (&self.results.stats, self.requested_runs);
+        let stats = &self.results.stats;
+        let requested_runs = self.requested_runs;
         let count = format!("{} of {}", stats.runs, format_count(requested_runs, "seed"));
         let count = if stats.runs < requested_runs { format!("only {count} were run") } else { count };
         let caveat = if self.results.tally.has_only_idle_faults() { NO_FAULT_TOOK_EFFECT } else { "" };

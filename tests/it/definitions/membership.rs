@@ -166,7 +166,8 @@ fn members_in_the_end(run: &Run) -> BTreeSet<String> {
     // The cluster has settled for 30 s before the final reads, and clients wait for 5 s.
     let settled = run.ended() - 10_000_000_000;
     let is_final = |line: &&Value| line["kind"] == "ok" && line["at_ns"].as_u64() >= Some(settled);
-    let (mut by_itself, mut by_others) = (BTreeSet::new(), BTreeSet::new());
+    let mut by_itself = BTreeSet::new();
+    let mut by_others = BTreeSet::new();
     for line in run.lines.iter().filter(is_final) {
         for node in names(&line["body"]["alive"]) {
             let listed = if node == text(line, "src") { &mut by_itself } else { &mut by_others };

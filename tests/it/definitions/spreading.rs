@@ -45,13 +45,15 @@ fn removed_nodes(run: &Run) -> BTreeSet<String> {
 /// Computes the figures in bytes: the length of the line that `rumormill serve` prints for each message, with
 /// the end of the line.
 fn bytes(run: &Run, values: usize) -> BTreeMap<String, Value> {
-    let (mut sent, mut of_node) = (0, BTreeMap::<&str, u64>::new());
+    let mut sent = 0;
+    let mut of_node = BTreeMap::<&str, u64>::new();
     for (line, text_of_line) in run.lines.iter().zip(run.trace.lines()) {
         let is_delivered = line["kind"] == "deliver";
         if !is_delivered && line["kind"] != "drop" {
             continue;
         }
-        let (src, dst) = (text(line, "src"), text(line, "dst"));
+        let src = text(line, "src");
+        let dst = text(line, "dst");
         let body = text_of_line.split_once(r#""body": "#).unwrap().1.strip_suffix("}}").unwrap();
         let printed = format!(r#"{{"src": "{src}", "dest": "{dst}", "body": {body}, "msg_id": 1}}}}"#);
         let length = printed.len() as u64 + 1;
@@ -76,8 +78,12 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
         (0..run.nodes()).map(|node| format!("n{node}")).filter(|node| !gone.contains(node)).collect();
     let mut values: BTreeMap<String, Spread> = BTreeMap::new();
     let mut requests: BTreeMap<u64, String> = BTreeMap::new();
-    let (mut up, mut last_reads) = (BTreeMap::new(), BTreeMap::new());
-    let (mut redundant, mut repaired, mut first_deliveries, mut last_hop) = (0_u64, 0_u64, 0_u64, None);
+    let mut up = BTreeMap::new();
+    let mut last_reads = BTreeMap::new();
+    let mut redundant = 0_u64;
+    let mut repaired = 0_u64;
+    let mut first_deliveries = 0_u64;
+    let mut last_hop = None;
     for (now, lines) in run.instants() {
         for line in lines {
             let kind = text(line, "kind");
@@ -99,7 +105,8 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
                 }
                 "event" if line["body"]["type"] == "redundant" => redundant += 1,
                 "event" => {
-                    let (node, body) = (text(line, "node"), &line["body"]);
+                    let node = text(line, "node");
+                    let body = &line["body"];
                     let arrivals = &mut values.entry(body["value"].to_string()).or_default().arrivals;
                     if arrivals.contains_key(node) {
                         continue;

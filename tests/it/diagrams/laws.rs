@@ -93,7 +93,8 @@ struct FailedRun {
 }
 
 fn run(protocol: &dyn Protocol, text: &str) -> Option<FailedRun> {
-    let (scenario, mut timeline) = (read(protocol, "a test's scenario", text).unwrap(), Timeline::default());
+    let scenario = read(protocol, "a test's scenario", text).unwrap();
+    let mut timeline = Timeline::default();
     let summary = protocol.run(&scenario, None, Some(&mut timeline));
     let evidence = summary.evidence()?.clone();
     Some(FailedRun { timeline, focus: Focus::new(Some(&evidence), &summary.problems), evidence })
@@ -101,7 +102,8 @@ fn run(protocol: &dyn Protocol, text: &str) -> Option<FailedRun> {
 
 fn failed_runs() -> Vec<FailedRun> {
     let ring = |seed: u64| {
-        let (nodes, latency) = ([3, 4, 25][seed as usize % 3], ["0s", "5ms"][seed as usize % 2]);
+        let nodes = [3, 4, 25][seed as usize % 3];
+        let latency = ["0s", "5ms"][seed as usize % 2];
         let text = format!(
             r#"{{ "name": "ring", "seed": {seed}, "nodes": {nodes}, "protocol": {{ "ring": {{}} }},
               "network": {{ "latency": {{ "constant": "{latency}" }} }}, "workload": {{ "lin-kv": {{ "rate": 30.0, "time_limit": "4s" }} }},

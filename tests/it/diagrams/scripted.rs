@@ -107,7 +107,8 @@ impl Script {
 
 /// n0 leads and is cut off. n1 takes over and accepts a write, and n0 still answers a read.
 fn change_of_leader() -> (Script, Focus) {
-    let (mut script, mut focus) = (Script::default(), Focus::default());
+    let mut script = Script::default();
+    let mut focus = Focus::default();
     let fault: Fault =
         serde_json::from_str(r#"{ "at": "5s", "fault": { "partition": [["n0"], ["rest"]] } }"#).unwrap();
     for beat in 1..100 {
@@ -298,7 +299,8 @@ fn a_long_run_keeps_a_bounded_part_of_its_traffic() {
     };
     let mut first = Script::default();
     fill(&mut first);
-    let (focus, text) = (first.focus(), first.draw(&first.focus(), 200, 12));
+    let focus = first.focus();
+    let text = first.draw(&first.focus(), 200, 12);
     assert!(!first.timeline.is_complete() && text.contains("too long") && text.contains('✗'), "{text}");
     let mut second = Script { timeline: Timeline::focused(&focus), ..Script::default() };
     fill(&mut second);
@@ -374,7 +376,8 @@ fn the_first_loss_after_a_write_outranks_nearer_kills_and_rare_lines() {
 
 #[test]
 fn a_node_that_goes_down_during_a_pause_restarts_after_it() {
-    let (mut script, node) = (Script::default(), NodeId(0));
+    let mut script = Script::default();
+    let node = NodeId(0);
     script.at(1_000).write(0).answer(0).at(1_100).see(TraceEvent::Pause(node));
     script.at(1_200).see(TraceEvent::Crash(node)).see(TraceEvent::FilesLost(node, &"x".repeat(60)));
     script
@@ -453,7 +456,8 @@ fn a_packet_is_without_a_value_only_if_none_of_its_records_has_it() {
         );
         script.draw(&Focus::with_values(None, [Value::from(79)]), 200, 50)
     };
-    let (with, without) = (draw(60..90), draw(60..79));
+    let with = draw(60..90);
+    let without = draw(60..79);
     assert!(with.contains("insert 79, part 20 of 30") && !with.contains("without 79"), "{with}");
     assert!(without.contains("dump") && without.matches("without 79").count() == 1, "{without}");
 }
@@ -535,7 +539,8 @@ fn a_client_that_resumes_writes_late_in_a_binary_protocol() {
 
 #[test]
 fn a_hang_shows_its_first_request_and_the_waiting_threads() {
-    let (mut script, node) = (Script::default(), NodeId(1));
+    let mut script = Script::default();
+    let node = NodeId(1);
     let body = JsonBody::new(json!({ "type": "write", "key": 7, "value": 8 }).to_string());
     for operation in 10..30 {
         script.at(100 * operation as u64).see(TraceEvent::Invoke(

@@ -81,7 +81,9 @@ fn assert_enumerated(setting: &Setting, until: u32) {
     close(answer.per_node_miss * (nodes - 1) as f64, nodes as f64 - mean(end), "missed");
     close(answer.expected_messages, seen.sent.messages, "messages");
     close(answer.expected_answers, seen.sent.answers, "answers");
-    let (mut reached, mut sum, mut squares) = (0.0, 0.0, 0.0);
+    let mut reached = 0.0;
+    let mut sum = 0.0;
+    let mut squares = 0.0;
     for (t, p) in (0..).zip(&seen.informed) {
         let round = answer.after(t).unwrap();
         close(round.share_informed * nodes as f64, mean(p), "mean after a round");
@@ -159,7 +161,8 @@ fn limited_matches_the_enumeration() {
 #[ignore = "slow without the optimiser"]
 fn unlimited_rounds_equal_a_sufficient_number_of_rounds() {
     for (mode, loss) in [(ONCE, 0.1), (LEFT_OUT, 0.0), (Mode::Limited { copies: 5 }, 0.2)] {
-        let (until, rounds) = (exact(mode, 30, 2, None, loss), exact(mode, 30, 2, 200, loss));
+        let until = exact(mode, 30, 2, None, loss);
+        let rounds = exact(mode, 30, 2, 200, loss);
         let informed = until.informed.unwrap().into_iter().zip(rounds.informed.unwrap());
         let apart = informed.map(|(one, other)| (one - other).abs()).fold(0.0, f64::max);
         assert!(apart < 1e-12, "{mode:?}: {apart}");
@@ -244,7 +247,8 @@ fn settings_that_cost_too_much_are_refused() {
 
 #[test]
 fn settled_rounds_are_not_listed_but_their_messages_count() {
-    let (short, long) = (exact(Mode::Push, 25, 3, 100, 0.0), exact(Mode::Push, 25, 3, 1_000_000, 0.0));
+    let short = exact(Mode::Push, 25, 3, 100, 0.0);
+    let long = exact(Mode::Push, 25, 3, 1_000_000, 0.0);
     assert!(long.rounds.len() < 100);
     let more = long.expected_messages - short.expected_messages;
     assert!((more - 75.0 * 999_900.0).abs() < 1e-5, "{more}");
@@ -255,7 +259,8 @@ fn settled_rounds_are_not_listed_but_their_messages_count() {
 fn rounds_to_all_equal_those_of_complete_runs_if_all_complete() {
     for mode in [Mode::Push, Mode::Pull, Mode::PushPull] {
         let answer = exact(mode, 40, 2, 300, 0.2);
-        let (all, reached) = (answer.rounds_to_all.unwrap(), answer.rounds_to_all_if_reached.unwrap());
+        let all = answer.rounds_to_all.unwrap();
+        let reached = answer.rounds_to_all_if_reached.unwrap();
         assert!((all.mean - reached.mean).abs() < 1e-12 && (all.variance - reached.variance).abs() < 1e-10);
         let quantile =
             |share: f64| (0..).find(|&t| answer.after(t).unwrap().p_not_all <= 1.0 - share).unwrap();

@@ -68,7 +68,8 @@ fn an_exploration_without_requests_does_not_pass() {
 #[test]
 fn liars_fail_with_few_deviations_and_the_correct_node_with_none() {
     let broadcast = r#"{ "type": "broadcast", "message": 1 }"#;
-    let (add, number) = (r#"{ "type": "add", "element": 1 }"#, r#"{ "type": "add", "delta": 1 }"#);
+    let add = r#"{ "type": "add", "element": 1 }"#;
+    let number = r#"{ "type": "add", "delta": 1 }"#;
     let found = |fewest, why: &str| Some((fewest, why.to_owned()));
     assert_eq!(min_deviations::<FaultyBroadcast>(NEVER_ANSWERS, broadcast, 1), found(0, "broadcast: silent"));
     assert_eq!(

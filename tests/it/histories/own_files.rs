@@ -115,7 +115,8 @@ fn times_may_be_dates() {
         ("2031-03-01T05:29:59+05:30", PASS),
         ("2031-02-28T23:00:01-0100", FAIL),
     ] {
-        let (start, end) = ("\"2031-02-28T23:59:59.9Z\"", "\"2031-03-01T00:00:00.25Z\"");
+        let start = "\"2031-02-28T23:59:59.9Z\"";
+        let end = "\"2031-03-01T00:00:00.25Z\"";
         let history = format!(
             r#"{{"client": 1, "op": "read", "value": null, "start": "{read}", "end": "2031-03-02T00:00:00Z"}}
             {{"client": 0, "op": "write", "value": 1, "start": {start}, "end": {end}}}"#
@@ -234,7 +235,8 @@ fn a_report_names_the_node_that_answered() {
 #[cfg(target_os = "linux")]
 #[test]
 fn too_many_operations_are_refused_before_they_are_unpacked() {
-    let (lines, mut packed) = ("{:client 0}\n".repeat(10_000), Vec::new());
+    let lines = "{:client 0}\n".repeat(10_000);
+    let mut packed = Vec::new();
     flate2::read::GzEncoder::new(lines.as_bytes(), flate2::Compression::fast())
         .read_to_end(&mut packed)
         .unwrap();

@@ -60,7 +60,8 @@ impl FaultyCounter {
 
     fn merge(&mut self, (slot, up, down): Entry, ctx: &mut Context<'_, Self>) {
         let (my_up, my_down) = self.slots.get(&slot).copied().unwrap_or_default();
-        let (up, down) = (up.max(my_up), down.max(my_down));
+        let up = up.max(my_up);
+        let down = down.max(my_down);
         if (up, down) != (my_up, my_down) {
             self.set((slot, up, down));
             ctx.emit(Event::Learned { slot, extent: up + down });

@@ -59,7 +59,8 @@ impl Node for FaultyRetries {
             Request::Add { delta } => {
                 self.sum += delta;
                 self.sent += 1;
-                let (me, number) = (ctx.me(), self.sent);
+                let me = ctx.me();
+                let number = self.sent;
                 for peer in ctx.nodes().iter().filter(|peer| *peer != me) {
                     self.unacknowledged.insert((peer, number), delta);
                     ctx.send(peer, Message::Add { number, delta });

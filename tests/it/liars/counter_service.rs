@@ -47,7 +47,8 @@ impl FaultyServiceClient {
     }
 
     fn ask(&mut self, step: Step, ctx: &mut Context<'_, Self>) {
-        let (key, question) = (Value::from(0), self.asked);
+        let key = Value::from(0);
+        let question = self.asked;
         let ask = match &step {
             Step::Add(delta, _) if self.overwrites() => {
                 Ask::Write { key, value: Value::from(self.sum + delta) }

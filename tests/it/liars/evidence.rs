@@ -39,7 +39,9 @@ impl<W: Workload> Observer for Operations<W> {
         let index = HistoryIndex { index: self.event_count, at: now };
         let (operation, result) = match *event {
             TraceEvent::Invoke(operation, client, node, request, effect) => {
-                let (request, phase, outcome) = (downcast(request), Phase::Storm, Outcome::Open);
+                let request = downcast(request);
+                let phase = Phase::Storm;
+                let outcome = Outcome::Open;
                 let entry = Entry { client, node, request, phase, invoked: index, completed: index, outcome };
                 self.entries.entry(operation).or_insert((entry, effect));
                 return;
@@ -169,8 +171,10 @@ impl<W: Workload> Operations<W> {
             history.push(entry);
         }
         history.sort_by_key(|entry| entry.invoked);
-        let (members, config) = (scenario.members(), scenario.workload_config::<W>());
-        let (witness, context) = (W::witness(&members), RunContext::new(&members));
+        let members = scenario.members();
+        let config = scenario.workload_config::<W>();
+        let witness = W::witness(&members);
+        let context = RunContext::new(&members);
         summarize::<W>(&config, &history, &witness, &context, Counters::default(), None).problems
     }
 }

@@ -70,7 +70,8 @@ impl Node for FaultySet {
                 ctx.reply(call, Response::AddOk);
             }
         }
-        let (me, elements) = (ctx.me(), Vec::from_iter(self.disk.iter().cloned()));
+        let me = ctx.me();
+        let elements = Vec::from_iter(self.disk.iter().cloned());
         for peer in ctx.nodes().iter().filter(|peer| *peer != me) {
             ctx.send(peer, Message::State { elements: elements.clone() });
         }

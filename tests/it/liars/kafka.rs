@@ -102,8 +102,10 @@ impl Node for FaultyLog {
     type Durable = ();
 
     fn start(config: &Lie, (): (), _: &mut Context<'_, Self>) -> Self {
-        let (logs, forwarded) = (BTreeMap::new(), BTreeMap::new());
-        let (next, committed) = (Offsets::new(), Offsets::new());
+        let logs = BTreeMap::new();
+        let forwarded = BTreeMap::new();
+        let next = Offsets::new();
+        let committed = Offsets::new();
         FaultyLog { lie: config.lie, logs, next, committed, forwarded, next_call: 0 }
     }
 

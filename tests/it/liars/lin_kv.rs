@@ -115,7 +115,9 @@ impl Node for FaultyKv {
     type Durable = ();
 
     fn start(config: &Lie, (): (), _: &mut Context<'_, Self>) -> Self {
-        let (keys, calls, unwritten) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        let keys = BTreeMap::new();
+        let calls = BTreeMap::new();
+        let unwritten = BTreeMap::new();
         FaultyKv { lie: config.lie, keys, calls, next: 0, unwritten }
     }
 

@@ -107,7 +107,8 @@ fn contains_any(problem: &Problem, texts: &[&str]) -> bool {
 }
 
 fn scenario<N: Liar>(lie: u8, seed: u64, time_limit: &str, storm: &str) -> String {
-    let (workload, load) = (<N::Workload as Workload>::NAME, N::LOAD);
+    let workload = <N::Workload as Workload>::NAME;
+    let load = N::LOAD;
     format!(
         r#"{{ "name": "liar", "seed": {seed}, "protocol": {{ "liar": {{ "lie": {lie} }} }},
               "workload": {{ "{workload}": {{ "time_limit": "{time_limit}", {load} }} }}, {storm} }}"#

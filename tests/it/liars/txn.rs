@@ -86,7 +86,8 @@ impl<S: Store> Node for FaultyStore<S> {
     type Durable = ();
 
     fn start(config: &Lie, (): (), _: &mut Context<'_, Self>) -> Self {
-        let (store, old) = (Serial::default(), Serial::default());
+        let store = Serial::default();
+        let old = Serial::default();
         FaultyStore { lie: config.lie, store, old, halves: Vec::new(), calls: BTreeMap::new(), forwarded: 0 }
     }
 

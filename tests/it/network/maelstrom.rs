@@ -116,7 +116,8 @@ fn messages_are_sent_one_by_one_in_order() {
         assert_eq!(instants.len(), 100, "{link}: something may happen between any two");
         assert!(instants.iter().all(|at| (parse("1.00001s")..parse("1.006s")).contains(at)), "{instants:?}");
     }
-    let (first, then) = (ran.arrivals("1s", "n0>n1"), ran.arrivals("1.001s", "n0>n1"));
+    let first = ran.arrivals("1s", "n0>n1");
+    let then = ran.arrivals("1.001s", "n0>n1");
     assert!(first.last().unwrap().at <= then[0].at, "not even what the next handler sends overtakes");
 }
 

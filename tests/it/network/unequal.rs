@@ -58,7 +58,8 @@ impl Observer for Log {
 }
 
 fn run(scenario: &Value) -> (Summary, Log) {
-    let ((protocol, scenario), mut log) = (parse(scenario), Log::default());
+    let (protocol, scenario) = parse(scenario);
+    let mut log = Log::default();
     (protocol.run(&scenario, None, Some(&mut log)), log)
 }
 
@@ -101,7 +102,8 @@ fn every_protocol_with_values_pays_for_each_copy_and_for_nothing_else() {
             let protocol = json!({ named.name: settings });
             run(&json!({ "name": "x", "nodes": 9, "protocol": protocol, "workload": load, "bytes": true, "network": { "latency": "10ms" } })).0
         };
-        let (short, long) = (run_with(None), run_with(Some("1MB")));
+        let short = run_with(None);
+        let long = run_with(Some("1MB"));
         assert_eq!(short.digest, long.digest, "{}: without limits, sizes change no event", named.name);
         let values = figure(&long, "attempts");
         let copies = 8 * values + figure(&long, "redundant");

@@ -133,7 +133,9 @@ fn in_real_time_lines_lie_between_their_request_and_the_end_of_the_run() {
         output.stderr.starts_with("0.000s n0: starts\n") && output.stderr.contains("s n0: got "),
         "{output:?}"
     );
-    let (mut last_time, mut requests, mut logged) = (0, 0, 0);
+    let mut last_time = 0;
+    let mut requests = 0;
+    let mut logged = 0;
     for line in workspace.read("trace.jsonl").lines().skip(1) {
         let event: serde_json::Value = serde_json::from_str(line).unwrap();
         let time = event["at_ns"].as_u64().unwrap();

@@ -78,7 +78,8 @@ fn run_with_corrupt_messages<N: Node<Workload: Workload>>(name: &str, settings: 
             in_flight.extend(sends(*id, &node.topology(&peers)));
         }
         for operation in setup.operations.iter().take(30) {
-            let (id, node) = (operation.node, &mut nodes[operation.node.index()]);
+            let id = operation.node;
+            let node = &mut nodes[operation.node.index()];
             if stream.below(15) == 0 {
                 in_flight.extend(sends(id, node.crash_and_restart()));
             }

@@ -75,7 +75,8 @@ impl Options {
 /// Command lines for each argument of a command.
 /// Each has several candidates, of which the first that clap accepts is listed.
 fn lines<'a>(name: &str, arguments: impl Iterator<Item = &'a Arg>) -> Vec<Vec<String>> {
-    let (mut lines, mut before) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+    let mut before = 0;
     for argument in arguments {
         let mut add = |begin: &str, count: usize| {
             let line = |value: &String| format!("{name} {begin} {}", format!("{value} ").repeat(count));

@@ -62,7 +62,8 @@ pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
 /// Lists the files of a folder, and of the folders in it.
 fn list_files(folder: &Path, prefix: &str, found: &mut BTreeSet<String>) {
     for entry in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap()) {
-        let (path, name) = (entry.path(), format!("{prefix}{}", entry.file_name().to_str().unwrap()));
+        let path = entry.path();
+        let name = format!("{prefix}{}", entry.file_name().to_str().unwrap());
         if path.is_dir() {
             list_files(&path, &format!("{name}/"), found);
             continue;

@@ -78,7 +78,9 @@ fn describe(states: &[Json]) -> String {
     let entry = |(node, state): (u32, &Json)| {
         let invoked = HistoryIndex { index: node.into(), at: Time::ZERO };
         let outcome = Outcome::Ok(Response::ReadOk { state: state.clone() });
-        let (client, node, request) = (ClientId(node), NodeId(node), Request::Read);
+        let client = ClientId(node);
+        let node = NodeId(node);
+        let request = Request::Read;
         Entry { client, node, request, phase: Phase::Final, invoked, completed: invoked, outcome }
     };
     let history: Vec<_> = (0..).zip(states).map(entry).collect();
@@ -89,7 +91,8 @@ fn describe(states: &[Json]) -> String {
 
 #[test]
 fn long_states_are_described_by_their_first_difference() {
-    let (text, list) = ("é".repeat(60), Vec::from_iter(0..40));
+    let text = "é".repeat(60);
+    let list = Vec::from_iter(0..40);
     let reversed = Vec::from_iter(list.iter().rev());
     let lines = [
         describe(&[json!("ab"), json!("\u{1b}\u{202e}"), json!("ab")]),

@@ -162,7 +162,8 @@ fn the_printed_command_fails_until_the_fix() {
     let view = between(&message, "see it  cargo run -- ", "\n");
     assert_eq!(support::Workspace::new().shell(&format!("$RUMORMILL {view}")).code, 0, "{view}");
     let folder = tempfile::tempdir().unwrap();
-    let (fixed, scenario) = (folder.path().join("fixed.json"), printed_scenario(&message));
+    let fixed = folder.path().join("fixed.json");
+    let scenario = printed_scenario(&message);
     std::fs::write(&fixed, scenario.replace(r#""anti_entropy": null"#, r#""anti_entropy": "200ms""#))
         .unwrap();
     assert_eq!(exit_code(fixed.as_ref()), Some(0), "{message}");

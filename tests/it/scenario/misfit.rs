@@ -339,7 +339,8 @@ fn invalid_json_is_reported_with_its_position() {
 #[test]
 fn columns_count_characters() {
     for text in ["{\"about\": \"NNN\", tru}", "{\"about\": \"NNN\", \"nmae\": 1}"] {
-        let (plain, other) = (check(text.replace("NNN", "eee")), check(text.replace("NNN", "ééé")));
+        let plain = check(text.replace("NNN", "eee"));
+        let other = check(text.replace("NNN", "ééé"));
         assert_eq!(plain.stderr, other.stderr);
     }
 }

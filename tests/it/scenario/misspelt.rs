@@ -194,8 +194,8 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
     let output = workspace.run(["check", "s.json"]);
 
     let before = &text[..*offset];
-    let (line, column) =
-        (before.matches('\n').count() + 1, before.len() - before.rfind('\n').map_or(0, |at| at + 1) + 1);
+    let line = before.matches('\n').count() + 1;
+    let column = before.len() - before.rfind('\n').map_or(0, |at| at + 1) + 1;
     let begins = match spot {
         Location::Key(path) => {
             let parent = path.rsplit_once('.').map_or(String::new(), |(parent, _)| format!("{parent}."));

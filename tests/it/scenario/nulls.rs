@@ -17,7 +17,8 @@ fn in_full(text: &str, sets: &[&str]) -> Result<Value, String> {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn each_key_that_can_be_left_out_can_be_null() {
-    let (schema, mut count) = (schema(&all()), 0);
+    let schema = schema(&all());
+    let mut count = 0;
     for (in_schema, text, path) in key_uses(&schema) {
         let pointer = format!("/{}", path.replace('.', "/"));
         let (parent, key) = pointer.rsplit_once('/').unwrap();

@@ -89,7 +89,8 @@ fn lossy_flood() -> Scenario {
 #[test]
 fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
     const INVENTS: u8 = 4;
-    let (protocol, failing) = (Watched::new(of::<FaultyKv>()), first_failure::<FaultyKv>(INVENTS));
+    let protocol = Watched::new(of::<FaultyKv>());
+    let failing = first_failure::<FaultyKv>(INVENTS);
     let summary = protocol.run(&failing, None, None);
     let evidence = summary.evidence().unwrap();
     let shrunk = shrink(Search::new(&protocol), &failing, 1);
@@ -118,7 +119,8 @@ fn no_candidate_or_control_runs_twice_and_threads_do_not_change_the_result() {
 
 #[test]
 fn wherever_the_search_stops_the_result_fails_and_needs_its_faults() {
-    let (flood, failing) = (of::<Flood>(), lossy_flood());
+    let flood = of::<Flood>();
+    let failing = lossy_flood();
     assert_eq!(flood.run_without_digest(&without_faults(&failing)).verdict, Verdict::Pass);
     for batches in [1, 3, 9, 27, usize::MAX] {
         let Shrunk { scenario, fingerprint, .. } = shrink(Search::new(flood), &failing, batches);
@@ -130,7 +132,8 @@ fn wherever_the_search_stops_the_result_fails_and_needs_its_faults() {
 #[test]
 fn the_search_turns_back_from_a_scenario_that_a_correct_node_fails() {
     const NEVER_REMOVES: u8 = 2;
-    let (liar, swim) = (of::<FaultyDetector>(), of::<Swim>());
+    let liar = of::<FaultyDetector>();
+    let swim = of::<Swim>();
     let text =
         FaultyDetector::scenario(NEVER_REMOVES, 0).replace(r#""time_limit": "3s""#, r#""time_limit": "10s""#);
     let failing = read(liar, "a liar", &text).unwrap();
@@ -170,9 +173,12 @@ fn the_json_of_a_search_names_its_file_whose_name_says_small_only_once() {
 
 #[test]
 fn a_search_that_stops_after_every_few_runs_gets_as_far_as_one_that_does_not() {
-    let (flood, failing) = (of::<Flood>(), lossy_flood());
+    let flood = of::<Flood>();
+    let failing = lossy_flood();
     let whole = shrink(Search::new(flood), &failing, usize::MAX);
-    let (mut scenario, mut start, mut tried) = (failing, None, 0);
+    let mut scenario = failing;
+    let mut start = None;
+    let mut tried = 0;
     loop {
         let part = shrink(Search { max_candidates: 4, start, ..Search::new(flood) }, &scenario, usize::MAX);
         (scenario, tried) = (part.scenario, tried + part.candidate_count);

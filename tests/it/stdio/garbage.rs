@@ -188,7 +188,8 @@ impl Model {
     }
 
     fn init(&mut self, incoming: &Incoming<'_>) -> Option<()> {
-        let (me, names) = (text(incoming.field("node_id")?)?, texts(incoming.field("node_ids")?)?);
+        let me = text(incoming.field("node_id")?)?;
+        let names = texts(incoming.field("node_ids")?)?;
         let repeats = |name| names.iter().filter(|other| *other == name).count() > 1;
         if !names.contains(&me) || names.iter().any(repeats) {
             return None;
@@ -282,7 +283,8 @@ impl Model {
     }
 
     fn stats(&self) -> String {
-        let (rumors, broadcasts) = (self.rumors, self.broadcasts);
+        let rumors = self.rumors;
+        let broadcasts = self.broadcasts;
         let each = if broadcasts == 0 { 0.0 } else { rumors as f64 / broadcasts as f64 };
         let known = self.values.len();
         // Rust prints floats in the shortest form that parses to the same value, and whole ones without a
@@ -324,7 +326,8 @@ impl Pieces {
     /// Returns the list that contains piece number `at`, and its index there.
     /// The pieces of the body are chosen twice as often.
     fn find(&mut self, at: &Index) -> Option<(&mut Vec<(String, String)>, usize)> {
-        let (outer, body) = (self.outer.len(), self.body.len());
+        let outer = self.outer.len();
+        let body = self.body.len();
         match at.index((outer + 2 * body).max(1)) {
             at if at < outer => Some((&mut self.outer, at)),
             at if at < outer + 2 * body => Some((&mut self.body, (at - outer) % body)),
@@ -522,7 +525,8 @@ fn mutated(mut pieces: Pieces, mutations: &[Mutation]) -> Vec<u8> {
 
 /// Gives the node a line, and compares its output with the model.
 fn check(host: &mut Stdio, model: &mut Model, line: &[u8], now: Time) -> Affects {
-    let (rumors, first) = (model.rumors, model.answers.len());
+    let rumors = model.rumors;
+    let first = model.answers.len();
     let shown = String::from_utf8_lossy(&line[..line.len().min(400)]);
     let out = send_line(host, line, now);
     let affects = model.line(line);
@@ -570,7 +574,9 @@ proptest! {
         before in prop::collection::vec(lines(), 0..12),
         after in prop::collection::vec(lines(), 0..24),
     ) {
-        let (mut host, mut twin, mut model) = (gossip_without_repair(), gossip_without_repair(), Model::default());
+        let mut host = gossip_without_repair();
+        let mut twin = gossip_without_repair();
+        let mut model = Model::default();
         let init = Garbage(init().write().into_bytes());
         let mut now = Time::ZERO;
         for Garbage(line) in before.iter().chain([&init]).chain(&after) {
@@ -589,7 +595,10 @@ proptest! {
 #[test]
 fn mutated_lines_are_partly_valid() {
     let mut runner = TestRunner::deterministic();
-    let (mut changed, mut answered, mut refused, mut skipped) = (0, 0, 0, 0);
+    let mut changed = 0;
+    let mut answered = 0;
+    let mut refused = 0;
+    let mut skipped = 0;
     let lines = prop::collection::vec(lines(), 2_000);
     let lines = lines.new_tree(&mut runner).unwrap().current();
     let mut model = Model::default();

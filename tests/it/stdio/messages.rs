@@ -341,16 +341,14 @@ fn storm<N: Node<Workload: Workload>>(name: &str) -> BTreeSet<String> {
 fn each_message_of_a_storm_can_be_serialized() {
     for Typed { name, storm, .. } in all() {
         let silent = ["echo", "unique-ids", "kv-g-counter", "kv-pn-counter", "log"].contains(&name);
-        let (seen, fewest) = (
-            storm(name),
-            match name {
-                "heartbeat" => 1,
-                // In so small a cluster, all neighbours are in the mesh.
-                "gossipsub" => 2,
-                _ if name.starts_with("txn-") => 2,
-                _ => 3,
-            },
-        );
+        let seen = storm(name);
+        let fewest = match name {
+            "heartbeat" => 1,
+            // In so small a cluster, all neighbours are in the mesh.
+            "gossipsub" => 2,
+            _ if name.starts_with("txn-") => 2,
+            _ => 3,
+        };
         assert!(if silent { seen.is_empty() } else { seen.len() >= fewest }, "{name}: {seen:?}");
     }
 }

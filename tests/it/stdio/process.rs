@@ -174,7 +174,8 @@ fn read_tags(child: &mut Child) -> impl Iterator<Item = String> + use<> {
 #[test]
 fn timers_fire_without_input() {
     let mut child = spawn(&["--set", "anti_entropy=5ms"], &format!("{INIT}\n{}\n", from_c1(READ)));
-    let (tags, (sender, receiver)) = (read_tags(&mut child), std::sync::mpsc::channel());
+    let tags = read_tags(&mut child);
+    let (sender, receiver) = std::sync::mpsc::channel();
     std::thread::spawn(move || sender.send(tags.take(4).collect::<Vec<_>>()));
     let tags = receiver.recv_timeout(TIMEOUT);
     drop(child.stdin.take());
@@ -208,10 +209,12 @@ fn no_output_is_lost_while_the_pipe_is_full() {
 fn timers_fire_during_a_flood_of_input() {
     let mut child = spawn(&["gossip", "--set", "anti_entropy=20ms"], &format!("{INIT}\n"));
     let mut stdin = child.stdin.take().expect("it is piped");
-    let (has_enough, began) = (AtomicBool::new(false), Instant::now());
+    let has_enough = AtomicBool::new(false);
+    let began = Instant::now();
     std::thread::scope(|scope| {
         let asking = scope.spawn(|| {
-            let (reads, mut asked) = (format!("{}\n", from_c1(READ)).repeat(100), 0);
+            let reads = format!("{}\n", from_c1(READ)).repeat(100);
+            let mut asked = 0;
             while !has_enough.load(Ordering::Relaxed) && began.elapsed() < TIMEOUT {
                 stdin.write_all(reads.as_bytes()).expect("the program reads");
                 asked += 100;
@@ -219,7 +222,8 @@ fn timers_fire_during_a_flood_of_input() {
             drop(stdin);
             asked
         });
-        let (mut answers, mut digests) = (0, 0);
+        let mut answers = 0;
+        let mut digests = 0;
         for tag in read_tags(&mut child) {
             answers += usize::from(tag == "read_ok");
             digests += usize::from(tag == "digest" && answers > 0);

@@ -36,7 +36,8 @@ impl Pair {
 
     /// Delivers a line and all that follow from it, except lost ones. Returns the messages to clients.
     fn deliver(&mut self, line: String, lost: impl Fn(&Sent) -> bool) -> Vec<Sent> {
-        let (mut to_clients, mut in_flight) = (Vec::new(), VecDeque::new());
+        let mut to_clients = Vec::new();
+        let mut in_flight = VecDeque::new();
         let to = usize::from(line.contains(r#""dest": "n2""#));
         in_flight.push_back((to, line));
         while let Some((to, line)) = in_flight.pop_front() {

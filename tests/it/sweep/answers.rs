@@ -92,7 +92,8 @@ fn bytes_are_shown_and_failures_on_the_page_keep_their_settings() {
 #[test]
 fn the_short_form_of_a_protocol_equals_its_json() {
     let workspace = workspace();
-    let (short, json) = ("gossip:anti_entropy=2s,fanout=1", r#"{"gossip":{"anti_entropy":"2s","fanout":1}}"#);
+    let short = "gossip:anti_entropy=2s,fanout=1";
+    let json = r#"{"gossip":{"anti_entropy":"2s","fanout":1}}"#;
     let digest = |command: String| run(&workspace, &format!("{command} --verbose")).row("digest").to_owned();
     assert_eq!(
         digest(format!("run small.json --set protocol={short}")),

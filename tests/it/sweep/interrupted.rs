@@ -82,8 +82,8 @@ fn an_interrupted_sweep_prints_how_to_continue() {
         let mut child = start(&workspace);
         wait_for_more_than(&workspace, 3, &mut child);
         let output = signal(child, name);
-        let (stdout, stderr) =
-            (String::from_utf8(output.stdout).unwrap(), String::from_utf8(output.stderr).unwrap());
+        let stdout = String::from_utf8(output.stdout).unwrap();
+        let stderr = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(130), "{stdout}{stderr}");
         let kept = runs(&workspace);
         let expected = format!(

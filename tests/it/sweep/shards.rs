@@ -64,7 +64,8 @@ fn an_interrupted_merge_continues() {
     let workspace = sharded("");
     let folders: Vec<PathBuf> = (1..=4).map(|shard| workspace.path(&format!("part-{shard}"))).collect();
     let (manifest, parts) = read_parts(&folders).unwrap();
-    let (stop, mut seen) = (AtomicBool::new(false), 0);
+    let stop = AtomicBool::new(false);
+    let mut seen = 0;
     let see = |_: usize, _: &RunLine| {
         seen += 1;
         stop.store(seen == 7, Ordering::Relaxed);

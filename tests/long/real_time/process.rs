@@ -327,7 +327,8 @@ fn built_in_protocols_pass_as_processes_with_partitions_and_pauses() {
 /// Returns the keys of the first line of each kind.
 fn kinds(trace: &str) -> BTreeMap<String, Vec<String>> {
     let mut kinds = BTreeMap::new();
-    let (mut lines, mut last) = (trace.lines(), 0);
+    let mut lines = trace.lines();
+    let mut last = 0;
     let keys = |line: &str| -> Vec<String> {
         let fields: IndexMap<String, Box<RawValue>> = serde_json::from_str(line).unwrap();
         // The event of a node that is down when its pause ends has a key for it.
@@ -392,7 +393,8 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
         real.contains("\"why\": \"down\"") && !real.contains("\"why\": \"absent\""),
         "who was killed is down"
     );
-    let (real, simulated) = (kinds(&real), kinds(&run(&["simulated.jsonl", "-p", "gossip"])));
+    let real = kinds(&real);
+    let simulated = kinds(&run(&["simulated.jsonl", "-p", "gossip"]));
     // These events depend on the timing of a run, and so on the load of the machine.
     let depends_on_timing = |kind: &str| ["timeout", "late", "drop_request down"].contains(&kind);
     for (kind, keys) in &real {
@@ -469,7 +471,8 @@ fn requests_wait_behind_messages_in_the_profile_maelstrom() {
         let report: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
         report["figures"]["stable_latency_p50_ns"].as_u64().unwrap()
     };
-    let (ideal, maelstrom) = (median("ideal"), median("maelstrom"));
+    let ideal = median("ideal");
+    let maelstrom = median("maelstrom");
     assert!(maelstrom < ideal, "{maelstrom} < {ideal}: what waits behind a message sees it");
 }
 

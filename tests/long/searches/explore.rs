@@ -24,7 +24,8 @@ fn a_crash_keeps_a_truncation_but_not_the_new_content() {
         let client = format!("'python3 -S -B \"{}\" {bug}'", program.display());
         explore(&format!("--deviations {count} --lasting 100ms --within 200ms..200.5ms --client {client}"))
     };
-    let (broken, right) = (explore("overwrites", 1), explore("", 0));
+    let broken = explore("overwrites", 1);
+    let right = explore("", 0);
     assert!(broken.code == 1 && broken.contains("single fault breaks"), "{broken:?}");
     assert!(right.code == 0 && right.contains("on the program's disk"), "{right:?}");
 }

@@ -44,7 +44,8 @@ fn reactive_faults_are_plain_faults_of_the_listed_kinds() {
         let mut names = std::collections::BTreeSet::new();
         for seed in 0..12 {
             let scenario = read(caspaxos, "s", &reactive_scenario(seed, &kinds)).unwrap();
-            let (summary, listed) = (caspaxos.run(&scenario, None, None), explicit(caspaxos, &scenario));
+            let summary = caspaxos.run(&scenario, None, None);
+            let listed = explicit(caspaxos, &scenario);
             assert_eq!((&listed.faults, &listed.nemesis), (&summary.faults, &None));
             let listed = read(caspaxos, "saved", &listed.to_concise_json()).unwrap();
             assert_eq!(caspaxos.run(&listed, None, None).digest, summary.digest, "seed {seed}");
@@ -90,7 +91,8 @@ fn requests_of_a_batch_are_sent_almost_at_once() {
 
 #[test]
 fn clusters_and_storms_get_the_faults_that_react() {
-    let (text, caspaxos) = (reactive_scenario(3, &json!(["reactive", "kill"])), of::<CasPaxos>());
+    let text = reactive_scenario(3, &json!(["reactive", "kill"]));
+    let caspaxos = of::<CasPaxos>();
     let summary = caspaxos.run(&read(caspaxos, "s", &text).unwrap(), None, None);
     let mut cluster = Cluster::<CasPaxos>::from_scenario(&text).start();
     cluster.run_for(summary.faults[0].at.since(cluster.now()));

@@ -30,7 +30,8 @@ fn requests_begin_after_ready_and_setup_and_runs_repeat() {
         "test -w g-set --node-count 2 --time-limit 2 --settle 0.5 --log-stderr --verbose {FORGETFUL_SERVER} {CLIENT} \
          --ready 'test $(date +%S) -ge 2' --setup 'echo $RUMORMILL_NODE of $RUMORMILL_NODES at $RUMORMILL_ADDRESSES, $(date +%S)'"
     );
-    let (first, second) = (run(&workspace, &arguments), run(&workspace, &arguments));
+    let first = run(&workspace, &arguments);
+    let second = run(&workspace, &arguments);
     assert_says(
         &first,
         0,

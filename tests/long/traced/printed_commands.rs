@@ -36,7 +36,8 @@ fn a_client_of_several_lines_fails_again_with_the_printed_commands() {
     if skip_without(&[TRACING]) {
         return;
     }
-    let (workspace, client) = (Workspace::new(), "echo 'one\tline' >&2\nexit 7\n");
+    let workspace = Workspace::new();
+    let client = "echo 'one\tline' >&2\nexit 7\n";
     let first = workspace.run(["test", "-w", "command", "--client", client]);
     assert!(first.code == 1 && first.contains("status 7"), "{first:?}");
     for label in ["rerun", "in CI"] {

@@ -28,7 +28,8 @@ fn random_operations_give_the_results_of_linux_and_leave_the_real_tree_unchanged
 fn a_private_file_stays_private_by_each_route() {
     let Some(workspace) = workspace() else { return };
     let in_var = tempfile::tempdir_in("/var/tmp").unwrap();
-    let (var, home) = (in_var.path().display(), workspace.path("real"));
+    let var = in_var.path().display();
+    let home = workspace.path("real");
     let real = home.display();
     let setup = format!(
         "mkdir real; cd real; mkdir a b c d; echo old | tee a/f b/f c/f {var}/f; cp /bin/readlink d; mkfifo d/pipe; \
@@ -53,7 +54,8 @@ fn a_private_file_stays_private_by_each_route() {
 fn no_link_can_replace_a_folder_of_the_disk() {
     let Some(workspace) = workspace() else { return };
     workspace.shell("mkdir real; echo old > real/only-in-this-test");
-    let (real, before) = (workspace.path("real"), describe(&workspace, "real"));
+    let real = workspace.path("real");
+    let before = describe(&workspace, "real");
     let script = format!(
         "set +e; ln -s {0} $RUMORMILL_DATA/link; rmdir $TMPDIR /simdisk/shm
          ln -s {0} /simdisk/shm; mv -T $RUMORMILL_DATA/link $TMPDIR; mkdir $TMPDIR
@@ -163,7 +165,8 @@ fn test_system(workspace: &Workspace, node: &str, client: &str) -> CommandOutput
 fn with_a_system_file_each_node_changes_its_own_copy_of_all_but_the_real_paths() {
     let Some(workspace) = workspace() else { return };
     workspace.shell("mkdir private shared; echo old > private/file; ln -s ../private shared/link");
-    let (private, before) = (workspace.path("private"), describe(&workspace, "private"));
+    let private = workspace.path("private");
+    let before = describe(&workspace, "private");
     let script = format!(
         "echo 1 >> {0}/file; echo 2 >> shared/link/file; (cd shared; echo 3 >> ../private/file)
          mkdir {0}/new; chmod 700 {0}; mv {0} {0}-moved; echo $(cat {0}-moved/file) >> {0}-moved/../shared/log",

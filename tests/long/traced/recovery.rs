@@ -125,7 +125,8 @@ fn a_failed_check_changes_no_figure_and_is_drawn_and_shrunk() {
     let report = |server| {
         serde_json::from_str::<Json>(&test_restart(&workspace, "lin-kv", server, "--json").stdout).unwrap()
     };
-    let (right, forgetful) = (report(""), report("forgets"));
+    let right = report("");
+    let forgetful = report("forgets");
     assert_eq!((&right["verdict"], &forgetful["verdict"]), (&"pass".into(), &"fail".into()));
     assert!(right["figures"].is_object() && right["figures"] == forgetful["figures"], "{right}\n{forgetful}");
     let shrunk = test_restart(&workspace, "lin-kv", "forgets", "--shrink");

@@ -8,7 +8,8 @@ use support::{TRACING, Workspace, few_or_many, root, skip_without};
 /// returns what the nodes log.
 #[track_caller]
 fn run_repeatedly(server: &str) -> String {
-    let (mut digests, mut log) = (BTreeSet::new(), String::new());
+    let mut digests = BTreeSet::new();
+    let mut log = String::new();
     for _ in 0..few_or_many(2, 5) {
         let output = Workspace::new().shell(&format!(
             "\"$RUMORMILL\" test -w echo --virtual --sockets --node-count 2 --rate 2 --time-limit 5 --log-stderr --verbose \

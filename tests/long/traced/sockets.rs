@@ -311,7 +311,8 @@ fn replicas_of_redis_return_stale_values_and_the_primary_does_not() {
         Workspace::new()
             .shell(&format!("{test} --bin python3 -- \"{ROOT}/examples/sockets/redis_adapter.py\" {reads}"))
     };
-    let (replica, primary) = (run(""), run("read-primary"));
+    let replica = run("");
+    let primary = run("read-primary");
     assert!(
         replica.code == 1 && replica.contains("repeatable yes") && primary.code == 0,
         "{replica:?} {primary:?}"

@@ -9,7 +9,8 @@ fn with_counter() -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;
     }
-    let (workspace, source) = (Workspace::new(), root().join("tests/fixtures/shared_counter.c"));
+    let workspace = Workspace::new();
+    let source = root().join("tests/fixtures/shared_counter.c");
     let compiled = workspace.shell(&format!("cc -Wall -Werror -pthread -o counter \"{}\"", source.display()));
     assert_eq!(compiled.code, 0, "{compiled:?}");
     Some(workspace)

@@ -19,7 +19,8 @@ fn run(launcher: &str, seconds: u32, arguments: &str) -> Run {
         node.display()
     ));
     assert_eq!(output.code, 0, "{output:?}");
-    let (report, counts) = (output.json(), output.stderr.lines().last().unwrap());
+    let report = output.json();
+    let counts = output.stderr.lines().last().unwrap();
     let counts: serde_json::Value = serde_json::from_str(counts).unwrap();
     Run {
         stops: counts["stops"].as_f64().unwrap(),
@@ -35,7 +36,8 @@ fn an_input_takes_one_stop_with_and_without_idle_threads() {
         return;
     }
     for idle_threads in ["0", "10"] {
-        let (short, long) = (run("", 1, idle_threads), run("", 20, idle_threads));
+        let short = run("", 1, idle_threads);
+        let long = run("", 20, idle_threads);
         let stops_per_input = (long.stops - short.stops) / (long.requests - short.requests);
         assert!(
             (0.5..1.5).contains(&stops_per_input),
@@ -52,7 +54,8 @@ fn copies_of_files_save_futile_stops_and_do_not_change_the_run() {
     // The launcher is the same, so that the programs get the same environment.
     let launcher =
         |call| format!("python3 \"{}\" {call}", root().join("tests/fixtures/without_call.py").display());
-    let (tuxcall, pidfd_getfd) = (184, 438);
+    let tuxcall = 184;
+    let pidfd_getfd = 438;
     let with_copies = run(&launcher(tuxcall), 1, "4 wake");
     let without_copies = run(&launcher(pidfd_getfd), 1, "4 wake");
     let with_few_copies = run(&format!("ulimit -n 256; {}", launcher(tuxcall)), 1, "4 wake");

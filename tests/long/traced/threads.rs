@@ -19,7 +19,8 @@ fn one_thread_gives_the_same_result_as_many() {
         &["why", "lossy-without-repair", "--samples", "4", "--grid", "2", "--jobs", "8"],
         &["shrink", "lossy-without-repair", "--jobs", "8", "--out", "small.json"],
     ] {
-        let (run_without_threads, many) = (run_without_threads(args), Workspace::new().run(args));
+        let run_without_threads = run_without_threads(args);
+        let many = Workspace::new().run(args);
         assert_eq!(
             (run_without_threads.code, &run_without_threads.stdout),
             (many.code, &many.stdout),

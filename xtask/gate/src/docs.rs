@@ -119,7 +119,8 @@ fn library_paths(text: &str) -> Vec<String> {
 /// Adds the path or the tree of imports at the start of `text`, and returns the rest of the text.
 fn add_paths<'a>(prefix: &str, text: &'a str, paths: &mut Vec<String>) -> &'a str {
     let end = text.find(|c: char| !c.is_alphanumeric() && c != '_' && c != ':').unwrap_or(text.len());
-    let (path, mut rest) = (format!("{prefix}{}", &text[..end]), &text[end..]);
+    let path = format!("{prefix}{}", &text[..end]);
+    let mut rest = &text[end..];
     if !rest.starts_with('{') {
         paths.push(path.trim_end_matches(':').trim_end_matches("::self").to_owned());
         return rest;

@@ -14,7 +14,8 @@ pub(crate) fn run_with_cpu_limit(command: &mut Command, limit_seconds: f64) -> R
     // Processes that outlive their parent become children of this one, so that their time counts, too.
     set_child_subreaper(Some(getpid()))?;
     let before = count_cpu_seconds()?;
-    let (mut child, mut is_interrupted) = (command.spawn()?, false);
+    let mut child = command.spawn()?;
+    let mut is_interrupted = false;
     while child.try_wait()?.is_none() {
         std::thread::sleep(std::time::Duration::from_secs(1));
         if !is_interrupted && count_cpu_seconds()? - before >= limit_seconds {
@@ -37,7 +38,8 @@ fn count_cpu_seconds() -> Result<f64> {
     // Parents are read first, so a child that ends meanwhile is not counted twice.
     let all: Vec<_> = procfs::process::all_processes()?.flat_map(|process| process?.stat()).collect();
     let own = procfs::process::Process::myself()?.stat()?;
-    let (mut ticks, mut parents) = ((own.cutime + own.cstime) as f64, vec![own.pid]);
+    let mut ticks = (own.cutime + own.cstime) as f64;
+    let mut parents = vec![own.pid];
     while let Some(parent) = parents.pop() {
         for child in all.iter().filter(|process| process.ppid == parent) {
             ticks += (child.utime + child.stime) as f64 + (child.cutime + child.cstime) as f64;

@@ -124,13 +124,15 @@ fn span(stream: &mut Stream, text: &str) -> (usize, usize) {
         return *one(stream, &values);
     }
     let any = |stream: &mut Stream| text.floor_char_boundary(stream.below(text.len() as u64 + 1) as usize);
-    let (one, other) = (any(stream), any(stream));
+    let one = any(stream);
+    let other = any(stream);
     (one.min(other), one.max(other).min(text.floor_char_boundary(one.min(other) + 60)))
 }
 
 /// Where the words, numbers and strings of a JSON text are that are no keys.
 fn values(text: &str) -> Vec<(usize, usize)> {
-    let (mut found, mut at) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut at = 0;
     while let Some(from) = text[at..].find(|c: char| !" ,:[]{}\n".contains(c)).map(|next| at + next) {
         let rest = &text[from..];
         let length = match rest.strip_prefix('"') {

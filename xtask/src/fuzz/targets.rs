@@ -67,7 +67,8 @@ const LINES: [&str; 9] = [
 fn wire(seed: u64) -> Input {
     let mut stream = stream(0, seed);
     let config = serde_json::from_str("{}").expect("it has defaults");
-    let (mut host, mut now) = (Stdio::new::<Gossip>(config, seed), Time::ZERO);
+    let mut host = Stdio::new::<Gossip>(config, seed);
+    let mut now = Time::ZERO;
     if stream.below(8) > 0 {
         host.line(LINES[8].as_bytes(), now);
     }
@@ -177,7 +178,8 @@ fn printers(seed: u64) -> Input {
 
 /// Draws a run as a page. What is shown in it ends no script.
 fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
-    let (members, told) = (scenario.members(), Report::new(scenario, summary, Overridden::Yes, "").told());
+    let members = scenario.members();
+    let told = Report::new(scenario, summary, Overridden::Yes, "").told();
     let spread = Spread::from_recording(recording, &members);
     let stretch = TimeRange::new(Time::ZERO, recording.ended);
     let about = RunDescription {
@@ -210,7 +212,8 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
         nodes: scenario.nodes,
         protocol: "x",
     };
-    let (mut tracer, mut recorder) = (Tracer::new(Vec::new(), &header), Recorder::new(Window::ALL));
+    let mut tracer = Tracer::new(Vec::new(), &header);
+    let mut recorder = Recorder::new(Window::ALL);
     let summary =
         run_with_stories(protocol, scenario, Some(&mut MultiObserver(vec![&mut tracer, &mut recorder])));
     drawn(scenario, &summary, &recorder.finish());

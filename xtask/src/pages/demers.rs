@@ -110,7 +110,8 @@ fn tell(table: &Table, scale: Scale, page: &mut String) -> usize {
 /// Serf's published curve for so many nodes without loss, compared with the mean share of informed nodes in
 /// trials.
 fn serf(scale: Scale, page: &mut String) {
-    let (nodes, fanout) = (30, 3);
+    let nodes = 30;
+    let fanout = 3;
     let setting = Setting { nodes, fanout, rounds: Some(20), loss: Chance::NEVER, mode: Mode::Push };
     let played = monte_carlo::trials(&setting, scale.choose(1_000_000, 100), 1987).expect("it can be played");
     let curve = |round: u32| {

@@ -301,7 +301,8 @@ fn write_points_without_goals(scale: Scale, page: &mut String) {
     }
     page.push_str("\nThe other points of the tutorial:\n\n| point | theirs | ours |\n|---|---|---|\n");
     let rows = tutorial();
-    let (line, grid) = (rows[0], rows[1]);
+    let line = rows[0];
+    let grid = rows[1];
     let figure = |row: Row, name| {
         let summaries: Vec<Summary> =
             (0..scale.seeds(SEEDS)).map(|seed| row.run("maelstrom", seed)).collect();
@@ -349,7 +350,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
     missed += table(&rows, scale, &mut page);
     if let Some(row) = rows.iter().find(|row| row.name == HUB_380) {
         let median = |profile| mean(&row.ours(profile, scale).latencies[0]);
-        let (ideal, maelstrom) = (median("ideal"), median("maelstrom"));
+        let ideal = median("ideal");
+        let maelstrom = median("maelstrom");
         let more = 100.0 * (ideal / maelstrom - 1.0);
         missed += u32::from(more < 25.0);
         _ = writeln!(

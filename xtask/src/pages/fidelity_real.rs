@@ -131,7 +131,9 @@ impl Row {
         args.extend(
             self.knobs.iter().flat_map(|(key, value)| ["--set".to_owned(), format!("{key}={value}")]),
         );
-        let (logs, guard, wire) = (Logs::Nowhere, Guard::Nobody, Wire::default());
+        let logs = Logs::Nowhere;
+        let guard = Guard::Nobody;
+        let wire = Wire::default();
         let program = Program { path: path.into(), args, logs, guard, wire };
         let one = |seed| {
             let scenario = self.scenario(seed, scale);
@@ -160,7 +162,8 @@ fn mean(figures: &[f64]) -> f64 {
 pub(super) fn generate(scale: Scale) -> Generated {
     let program = std::env::current_exe().expect("a program has a path").with_file_name("rumormill");
     assert!(program.exists(), "this page runs rumormill, which `cargo build --profile long` builds");
-    let (mut page, mut missed) = (String::new(), 0);
+    let mut page = String::new();
+    let mut missed = 0;
     _ = writeln!(
         page,
         "## Compared with real processes\n\n\
@@ -173,7 +176,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
          | row | figure | simulated | real | result |\n|---|---|---|---|---|"
     );
     for row in scale.choose(&ROWS[..], &ROWS[..1]) {
-        let (simulated, real) = (row.simulated(scale), row.real(&program, scale));
+        let simulated = row.simulated(scale);
+        let real = row.real(&program, scale);
         let passed = simulated.iter().chain(&real).filter(|summary| summary.verdict == Verdict::Pass).count();
         missed += u32::from(passed < simulated.len() + real.len());
         _ = writeln!(
@@ -186,7 +190,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
             real.len()
         );
         for name in FIGURES {
-            let (ours, theirs) = (figures(&simulated, name), figures(&real, name));
+            let ours = figures(&simulated, name);
+            let theirs = figures(&real, name);
             if ours.is_empty() || theirs.is_empty() {
                 continue;
             }

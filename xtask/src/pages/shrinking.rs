@@ -46,7 +46,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
     }
     let medians = |size: fn(&Row) -> Size| [0, 1, 2, 3].map(|column| median(&rows, |row| size(row)[column]));
     let sizes = format_sizes(medians(|row| row.before), medians(|row| row.after));
-    let (runs, events) = (median(&rows, |row| row.runs), grouped(median(&rows, |row| row.events)));
+    let runs = median(&rows, |row| row.runs);
+    let events = grouped(median(&rows, |row| row.events));
     _ = writeln!(table, "| **median** | {sizes} | {runs} | {events} |");
     let total = |count: fn(&Row) -> u64| grouped(rows.iter().map(count).sum());
     _ = writeln!(table, "| **total** | | | | | {} | {} |", total(|row| row.runs), total(|row| row.events));
@@ -56,7 +57,9 @@ pub(super) fn generate(scale: Scale) -> Generated {
 
 /// Makes the runs that `shrink --jobs 1` makes.
 fn shrink(failure: &Failure) -> Row {
-    let (scenario, work, built_in) = (failure.scenario(), Work::default(), all());
+    let scenario = failure.scenario();
+    let work = Work::default();
+    let built_in = all();
     let protocol = &Counted { protocol: failure.protocol, work: &work };
     let mut recorder = ExplicitRecorder::new(protocol, &scenario);
     let summary = protocol.run(&scenario, None, Some(&mut recorder));

@@ -23,7 +23,8 @@ fn cluster(nodes: u32, topology: &Value, settings: &Value) -> Value {
 fn copies_and_redundancy_follow_from_the_size_of_the_mesh() {
     let topology = json!({ "random": { "outbound": 20, "inbound": 125 } });
     let run = run(&cluster(200, &topology, &json!({})), 10, None);
-    let (mesh_ends, answers) = (2 * run.counts.mesh.len() as u64, run.counts.answers);
+    let mesh_ends = 2 * run.counts.mesh.len() as u64;
+    let answers = run.counts.answers;
     assert!(
         answers > 0 && (1_200..1_800).contains(&mesh_ends),
         "{answers} answers, {mesh_ends} ends of links"
@@ -69,7 +70,8 @@ fn the_mesh_around_a_hub_comes_to_rest_only_with_a_backoff() {
             scenario["settle"] = settle.into();
             run(&scenario, 0, None).counts
         };
-        let (before, after) = (counts_after("10s"), counts_after("1010s"));
+        let before = counts_after("10s");
+        let after = counts_after("1010s");
         [after.grafts - before.grafts, after.prunes - before.prunes].map(|count| count as f64 / 1_000.0)
     };
     assert!(per_second("0s").iter().all(|rate| (rate - 7.0).abs() < 0.01), "{:?}", per_second("0s"));

@@ -121,7 +121,8 @@ mod tests {
     fn a_text_is_the_same_in_every_encoding() {
         let text = "{\"name\": \"été 🙂\"}\r\n";
         let utf16 = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
-        let (little, big) = (utf16(u16::to_le_bytes), utf16(u16::to_be_bytes));
+        let little = utf16(u16::to_le_bytes);
+        let big = utf16(u16::to_be_bytes);
         let utf8_with_bom = [&[0xEF, 0xBB, 0xBF], text.as_bytes()].concat();
         let little_with_bom = [&[0xFF, 0xFE], &little[..]].concat();
         let big_with_bom = [&[0xFE, 0xFF], &big[..]].concat();

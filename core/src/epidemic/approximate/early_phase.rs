@@ -37,9 +37,11 @@ impl EarlyPhase {
             return Ok(None);
         }
         let row_count = max_informed * max_growth_factor;
-        let (candidates, min_uninformed) = (setting.nodes - 1, setting.nodes - row_count);
+        let candidates = setting.nodes - 1;
+        let min_uninformed = setting.nodes - row_count;
         let kernel = Kernel::new(candidates, setting.contacts(), setting.loss.as_f64(), min_uninformed)?;
-        let (max_informed, row_count) = (max_informed as usize, row_count as usize);
+        let max_informed = max_informed as usize;
+        let row_count = row_count as usize;
         let empty = Mass::empty(row_count, kernel.padding());
         let mut current = empty.clone();
         current.add(row_count - 1, 1.0);
@@ -54,7 +56,8 @@ impl EarlyPhase {
         mut on_overflow: impl FnMut(f64, f64),
     ) -> Result<(), NoAnswer> {
         self.next.clear();
-        let (current, window) = (&self.current, self.current.window());
+        let current = &self.current;
+        let window = self.current.window();
         self.kernel.apply_round(window.start, &mut self.next, budget, |row, next, _| {
             next.add(row, if row < window.end { current.probability(row) } else { 0.0 });
             Ok(())

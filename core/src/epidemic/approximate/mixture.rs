@@ -65,7 +65,8 @@ impl Mixture {
         let index = (libm::log(mean / uninformed * self.nodes) / BIN_WIDTH).max(0.0) as usize;
         let last_index = self.bins.len() - 1;
         let bin = &mut self.bins[index.min(last_index)];
-        let (total, delta) = (bin.mass + mass, mean - bin.mean);
+        let total = bin.mass + mass;
+        let delta = mean - bin.mean;
         let share = mass / total;
         // Law of total variance: the weighted mean of the two variances, plus the variance of the two means.
         bin.variance += share * (variance - bin.variance) + share * (1.0 - share) * delta * delta;

@@ -67,7 +67,8 @@ impl EpidemicState {
         self.next_late.clear();
         self.next_middle.clear();
         for count in self.late.window() {
-            let (uninformed, mass) = (count as f64, self.late.probability(count));
+            let uninformed = count as f64;
+            let mass = self.late.probability(count);
             let cost =
                 add_late_round(&self.model, self.nodes - uninformed, uninformed, mass, &mut self.next_late);
             budget.spend(cost)?;
@@ -96,13 +97,15 @@ impl EpidemicState {
     /// three phases.
     pub(super) fn summarize(&self) -> SpreadState {
         let mut mass = self.middle.mass();
-        let (mut informed, mut uninformed) = (self.middle.mean_informed(), self.middle.mean_uninformed());
+        let mut informed = self.middle.mean_informed();
+        let mut uninformed = self.middle.mean_uninformed();
         for (count, p) in self.early.iter().flat_map(EarlyPhase::distribution) {
             mass += p;
             informed += p * count;
             uninformed += p * (self.nodes - count);
         }
-        let (late_p_not_all, late_uninformed) = (self.late.p_not_all(), self.late.mean());
+        let late_p_not_all = self.late.p_not_all();
+        let late_uninformed = self.late.mean();
         let informed = informed + (late_p_not_all + self.late.probability(0)) * self.nodes - late_uninformed;
         let p_all = self.late.probability(0).min(1.0);
         let p_not_all = (mass + late_p_not_all).min(1.0);

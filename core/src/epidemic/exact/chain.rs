@@ -64,15 +64,18 @@ pub(super) fn run(
         states.push(chain.summarize());
         traffic_by_round.push(chain.traffic());
     }
-    let (final_mass, relative_error) = (chain.current.clone(), chain.relative_error());
+    let final_mass = chain.current.clone();
+    let relative_error = chain.relative_error();
     // All rounds after the last computed round have the same state, and so the same traffic.
     let computed_rounds = traffic_by_round.len().min(rounds as usize);
-    let (final_traffic, steady_rounds) = (chain.traffic(), f64::from(rounds - computed_rounds as u32));
+    let final_traffic = chain.traffic();
+    let steady_rounds = f64::from(rounds - computed_rounds as u32);
     let total = |count: fn(&RoundTraffic) -> f64| {
         let computed: f64 = traffic_by_round[..computed_rounds].iter().map(count).sum();
         computed + steady_rounds * count(&final_traffic)
     };
-    let (messages, responses) = (total(|traffic| traffic.messages), total(|traffic| traffic.responses));
+    let messages = total(|traffic| traffic.messages);
+    let responses = total(|traffic| traffic.responses);
     let rounds_to_all = match detail {
         AnswerDetail::All if setting.can_spread() => chain.run_to_completion(states.clone(), budget),
         AnswerDetail::All | AnswerDetail::End => None,
@@ -119,7 +122,8 @@ impl MarkovChain<'_> {
 
     /// Computes `next` from `current` for a round of pushes. In push-pull mode, the pulls are applied first.
     fn push(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
-        let (nodes, loss) = (self.setting.nodes, self.setting.loss.as_f64());
+        let nodes = self.setting.nodes;
+        let loss = self.setting.loss.as_f64();
         let mut kernel = match self.kernel.take() {
             Some(kernel) => kernel,
             None => Kernel::new(nodes - 1, self.setting.fanout, loss, 0)?,
@@ -145,7 +149,8 @@ impl MarkovChain<'_> {
     /// Nodes pull independently, so the number that stay uninformed is binomial.
     fn pull(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         for uninformed in self.current.window() {
-            let (p_fail, mass) = (self.p_pulls_fail(uninformed), self.current.probability(uninformed));
+            let p_fail = self.p_pulls_fail(uninformed);
+            let mass = self.current.probability(uninformed);
             let entries = self.next.add_binomial(0, uninformed as u64, p_fail, mass);
             budget.spend(ENTRY_COST * (entries + self.hits_pmf.len()) as u64)?;
         }
@@ -162,7 +167,8 @@ impl MarkovChain<'_> {
         let loss = self.setting.loss.as_f64();
         // A pull needs both request and response, so it fails with probability 1 - (1 - loss)^2.
         let p_fail = loss * (2.0 - loss);
-        let (candidates, informed) = (self.setting.nodes - 1, self.setting.nodes - uninformed as u64);
+        let candidates = self.setting.nodes - 1;
+        let informed = self.setting.nodes - uninformed as u64;
         let (min_hits, max_hits) = hypergeometric(candidates, informed, &mut self.hits_pmf);
         let mut p_all_lost = if min_hits == 0 { 1.0 } else { libm::pow(p_fail, min_hits as f64) };
         let mut sum = 0.0;
@@ -176,7 +182,8 @@ impl MarkovChain<'_> {
     /// Returns the mean numbers of messages in the next round.
     fn traffic(&self) -> RoundTraffic {
         let nodes = self.setting.nodes as f64;
-        let (contacts, p_arrive) = (self.setting.contacts() as f64, 1.0 - self.setting.loss.as_f64());
+        let contacts = self.setting.contacts() as f64;
+        let p_arrive = 1.0 - self.setting.loss.as_f64();
         let informed = nodes - self.current.mean();
         match (self.has_pushes, self.has_pulls) {
             (true, false) => RoundTraffic { messages: contacts * informed, responses: 0.0 },
@@ -215,7 +222,8 @@ impl MarkovChain<'_> {
     /// Returns the probability that one given node out of `uninformed` is still uninformed after the next
     /// round.
     fn p_miss(&mut self, uninformed: usize) -> f64 {
-        let (nodes, senders) = (self.setting.nodes as f64, (self.setting.nodes - uninformed as u64) as f64);
+        let nodes = self.setting.nodes as f64;
+        let senders = (self.setting.nodes - uninformed as u64) as f64;
         let p_arrive = 1.0 - self.setting.loss.as_f64();
         let p_hit = self.setting.contacts() as f64 * p_arrive / (nodes - 1.0);
         let p_no_push = if self.has_pushes { libm::exp(senders * libm::log1p(-p_hit)) } else { 1.0 };

@@ -130,14 +130,21 @@ impl Kernel {
         let source = |d: usize| &vector[start + d..][..len];
         let unrolled = (self.fanout + 1) / 4 * 4;
         for d in (0..unrolled).step_by(4) {
-            let (d0, d1, d2, d3) = (diagonal(d), diagonal(d + 1), diagonal(d + 2), diagonal(d + 3));
-            let (s0, s1, s2, s3) = (source(d), source(d + 1), source(d + 2), source(d + 3));
+            let d0 = diagonal(d);
+            let d1 = diagonal(d + 1);
+            let d2 = diagonal(d + 2);
+            let d3 = diagonal(d + 3);
+            let s0 = source(d);
+            let s1 = source(d + 1);
+            let s2 = source(d + 2);
+            let s3 = source(d + 3);
             for j in 0..len {
                 block[j] += (s0[j] * d0[j] + s1[j] * d1[j]) + (s2[j] * d2[j] + s3[j] * d3[j]);
             }
         }
         for d in unrolled..=self.fanout {
-            let (diagonal, source) = (diagonal(d), source(d));
+            let diagonal = diagonal(d);
+            let source = source(d);
             for j in 0..len {
                 block[j] += source[j] * diagonal[j];
             }
@@ -185,7 +192,8 @@ impl Kernel {
 pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (usize, usize) {
     let draws = pmf.len() as u64 - 1;
     let unmarked = candidates - marked;
-    let (min, max) = (draws.saturating_sub(unmarked), draws.min(marked));
+    let min = draws.saturating_sub(unmarked);
+    let max = draws.min(marked);
     // Start at the mode with weight 1, go outwards by the ratio of consecutive terms, and normalize.
     // This avoids factorials.
     let mode = u128::from(draws + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
@@ -201,7 +209,8 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     for h in (min..mode).rev() {
         pmf[h as usize] = pmf[h as usize + 1] / next_term_ratio(h);
     }
-    let (min, max) = (min as usize, max as usize);
+    let min = min as usize;
+    let max = max as usize;
     let sum: f64 = pmf[min..=max].iter().sum();
     pmf[min..=max].iter_mut().for_each(|p| *p /= sum);
     (min, max)

@@ -72,10 +72,12 @@ impl Mass {
             self.add(offset + if p_success >= 1.0 { n as usize } else { 0 }, mass);
             return 1;
         }
-        let (odds, mode) = (p_success / (1.0 - p_success), (((n + 1) as f64 * p_success) as u64).min(n));
+        let odds = p_success / (1.0 - p_success);
+        let mode = (((n + 1) as f64 * p_success) as u64).min(n);
         let next_term_ratio = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
         self.scratch.clear();
-        let (mut term, mut low) = (1.0, mode);
+        let mut term = 1.0;
+        let mut low = mode;
         self.scratch.push(term);
         while low > 0 && term > TAIL_CUTOFF {
             low -= 1;
@@ -83,14 +85,16 @@ impl Mass {
             self.scratch.push(term);
         }
         self.scratch.reverse();
-        let (mut term, mut high) = (1.0, mode);
+        let mut term = 1.0;
+        let mut high = mode;
         while high < n && term > TAIL_CUTOFF {
             term *= next_term_ratio(high);
             high += 1;
             self.scratch.push(term);
         }
         let scale = mass / self.scratch.iter().sum::<f64>();
-        let (start, end) = (offset + low as usize, offset + high as usize + 1);
+        let start = offset + low as usize;
+        let end = offset + high as usize + 1;
         self.widen(start, end);
         for (probability, term) in self.entries[start..end].iter_mut().zip(&self.scratch) {
             *probability += term * scale;

@@ -40,7 +40,8 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
     let mut final_mass = Mass::empty(nodes, 0);
     final_mass.add(nodes - 1, 1.0);
     let mut states = vec![SpreadState::from_mass(&final_mass, nodes)];
-    let (mut messages, mut relative_error) = (0.0, 0.0);
+    let mut messages = 0.0;
+    let mut relative_error = 0.0;
     if rounds != Some(0) {
         let mut chain = PushOnceChain::new(setting)?;
         final_mass = chain.first_round(setting);

@@ -67,7 +67,9 @@ pub(super) struct Batches {
 impl Batches {
     /// Splits the messages of a node into batches, and creates the transition matrix for each batch size.
     pub(super) fn new(setting: &Setting) -> Result<Batches, NoAnswer> {
-        let (peer_count, contacts, loss) = (setting.nodes - 1, setting.contacts(), setting.loss.as_f64());
+        let peer_count = setting.nodes - 1;
+        let contacts = setting.contacts();
+        let loss = setting.loss.as_f64();
         let kernel = |candidates, fanout| Kernel::new(candidates, fanout, loss, 0);
         let (candidates, full_count, partial_size) = match setting.mode {
             Mode::PushOnce(Sender::LeftOut) => (peer_count - 1, 1, 0),

@@ -25,7 +25,8 @@ impl SpreadState {
     pub(crate) fn from_mass(mass: &Mass, nodes: usize) -> SpreadState {
         let uninformed = mass.mean();
         // Rounding errors can raise the sums slightly above 1.
-        let (p_not_all, p_all) = (mass.p_not_all().min(1.0), mass.probability(0).min(1.0));
+        let p_not_all = mass.p_not_all().min(1.0);
+        let p_all = mass.probability(0).min(1.0);
         SpreadState { informed: nodes as f64 - uninformed, uninformed, p_not_all, p_all }
     }
 
@@ -94,7 +95,8 @@ pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
     let variance = pmf.iter().zip(1..).map(|(p, round)| p * squared_error(round)).sum::<f64>() / total;
     // Returns the smallest number of rounds with P(more rounds are needed) <= `max_tail`.
     let quantile = |max_tail: f64| {
-        let (mut tail, mut round) = (0.0, pmf.len());
+        let mut tail = 0.0;
+        let mut round = pmf.len();
         while round > 0 && (tail + pmf[round - 1]) / total <= max_tail * (1.0 + 1e-12) {
             tail += pmf[round - 1];
             round -= 1;

@@ -233,7 +233,8 @@ impl ContactSampler {
             Some(excluded) => {
                 let senders = nodes.iter().zip(excluded);
                 for (targets, (sender, excluded_node)) in self.targets.chunks_exact_mut(fanout).zip(senders) {
-                    let (low, high) = (sender.min(excluded_node), sender.max(excluded_node));
+                    let low = sender.min(excluded_node);
+                    let high = sender.max(excluded_node);
                     for target in targets {
                         let node = target.wrapping_add(u32::from(*target >= *low));
                         let node = node.wrapping_add(u32::from(node >= *high));
@@ -278,8 +279,8 @@ mod tests {
     /// It has six candidates: all others of seven nodes, or of eight nodes without node 5.
     fn count_draws(fanout: u64, excluded: Option<&[u32]>, loss: f64, times: u32) -> BTreeMap<Vec<u32>, u32> {
         let contacts = Contacts::new(fanout, 6, Chance::new(loss).unwrap());
-        let (mut sampler, mut stream) =
-            (ContactSampler::new(&contacts).unwrap(), Key::new(1, "test").stream());
+        let mut sampler = ContactSampler::new(&contacts).unwrap();
+        let mut stream = Key::new(1, "test").stream();
         let mut counts = BTreeMap::new();
         for _ in 0..times {
             let mut targets = sampler.draw(&contacts, &[2], excluded, &mut stream).to_vec();
@@ -344,8 +345,8 @@ mod tests {
         // Without rejection, a third of the numbers would occur twice as often.
         let bound = 3 << 30;
         let contacts = Contacts::new(1, bound, Chance::NEVER);
-        let (mut sampler, mut stream) =
-            (ContactSampler::new(&contacts).unwrap(), Key::new(3, "test").stream());
+        let mut sampler = ContactSampler::new(&contacts).unwrap();
+        let mut stream = Key::new(3, "test").stream();
         let mut thirds = [0_u32; 3];
         for _ in 0..30_000 {
             let index = sampler.draw(&contacts, &[bound], None, &mut stream)[0];

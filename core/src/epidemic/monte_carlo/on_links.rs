@@ -30,9 +30,12 @@ impl TrialRunner {
         stream: &mut Stream,
         stop: &AtomicBool,
     ) -> Result<u64, Interrupted> {
-        let (node_count, fanout) = (links.len(), self.fanout);
+        let node_count = links.len();
+        let fanout = self.fanout;
         let mut infections: Vec<Option<Infection>> = vec![None; node_count];
-        let (mut informed_count, mut messages, mut round) = (0, 0, 0);
+        let mut informed_count = 0;
+        let mut messages = 0;
+        let mut round = 0;
         self.waves.clear();
         if node_count > 0 {
             infections[0] = Some(Infection { round: 0, sender: 0 });
@@ -42,7 +45,8 @@ impl TrialRunner {
         while self.rounds != Some(round) {
             round += 1;
             check_stop(stop)?;
-            let (mut deliveries, mut round_messages) = (Vec::new(), 0);
+            let mut deliveries = Vec::new();
+            let mut round_messages = 0;
             for node in 0..node_count {
                 let infection = infections[node];
                 let contact_count = match (self.mode, infection) {

@@ -110,7 +110,8 @@ impl TrialSums {
             0 | 1 => Estimate::certain(1.0),
             _ => informed.shift_and_divide(-1.0, (nodes - 1) as f64),
         };
-        let (mut shares, mut cumulative) = (BTreeMap::new(), 0);
+        let mut shares = BTreeMap::new();
+        let mut cumulative = 0;
         for (round, count) in &self.newly_informed {
             cumulative += u128::from(*count);
             shares.insert(*round as u32, cumulative as f64 / (u128::from(trials) * u128::from(nodes)) as f64);
@@ -148,7 +149,9 @@ fn rounds_to_all(counts: &BTreeMap<u64, u64>) -> Option<RoundsToAll> {
         })
     };
     let mean = moments(counts).estimate()?;
-    let (p50, p90, p99) = (percentile(50)?, percentile(90)?, percentile(99)?);
+    let p50 = percentile(50)?;
+    let p90 = percentile(90)?;
+    let p99 = percentile(99)?;
     Some(RoundsToAll { mean, p50, p90, p99, max: *counts.last_key_value()?.0 as u32 })
 }
 

@@ -32,7 +32,9 @@ impl LwwKv {
         rng: &mut Stream,
     ) -> Result<Answer, Rejection> {
         let mut pick_replica = || rng.below(REPLICAS as u64) as usize;
-        let (from, to, replica) = (pick_replica(), pick_replica(), pick_replica());
+        let from = pick_replica();
+        let to = pick_replica();
+        let replica = pick_replica();
         if from != to {
             let source = self.0[from].clone();
             self.0[to].merge(source);

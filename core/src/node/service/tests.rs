@@ -69,7 +69,8 @@ fn timestamps_only_grow() {
 fn the_sequential_store_returns_old_states_but_never_goes_back() {
     let mut stale_reads = 0;
     for seed in 0..40 {
-        let (mut services, mut last) = (SeededServices::new(seed), 0);
+        let mut services = SeededServices::new(seed);
+        let mut last = 0;
         for newest in 1..=80 {
             let write = format!(r#"{{"type": "write", "key": "x", "value": {newest}}}"#);
             assert_eq!(services.ask(Service::SeqKv, 0, &write), r#"{"type": "write_ok"}"#);

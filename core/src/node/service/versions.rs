@@ -37,7 +37,8 @@ impl VersionedMap {
     pub(super) fn push_version(&mut self, key: &Value, value: Option<Value>) {
         self.newest += 1;
         let Some(value) = value else { return };
-        let (newest, oldest) = (self.newest, self.oldest());
+        let newest = self.newest;
+        let oldest = self.oldest();
         let values = self.keys.entry(key.clone()).or_default();
         values.push((newest, value));
         // Garbage-collect values that were overwritten at or before the oldest retained version.

@@ -94,7 +94,8 @@ impl Mixes {
             None => vec![File::new(None, &versions)],
         };
         let whole = |version: usize| files.iter().map(|file| file.by_version[version]).collect::<Vec<_>>();
-        let (oldest, newest) = (whole(0), whole(versions.len() - 1));
+        let oldest = whole(0);
+        let newest = whole(versions.len() - 1);
         let with_one_other_file = files.iter().enumerate().flat_map(|(index, file)| {
             let others =
                 (0..file.contents.len()).flat_map(|content| [(&oldest, content), (&newest, content)]);

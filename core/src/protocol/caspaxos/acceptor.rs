@@ -50,7 +50,8 @@ impl Acceptor {
     /// Returns the state for a key, and creates it if the key is new.
     fn slot(&mut self, key: &Value) -> &mut AcceptorSlot {
         let index = self.0.binary_search_by(|slot| slot.key.cmp(key)).unwrap_or_else(|index| {
-            let (promised, accepted) = (Ballot::NONE, Ballot::NONE);
+            let promised = Ballot::NONE;
+            let accepted = Ballot::NONE;
             let slot = AcceptorSlot { key: key.clone(), promised, accepted, register: Register::default() };
             self.0.insert(index, slot);
             index

@@ -47,7 +47,8 @@ impl CasPaxos {
     fn submit_to_leader(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index(key_index) else { return };
         let Some((batch, _)) = &state.client_requests.in_flight else { return };
-        let (batch, leader) = (batch.clone(), choose_leader(key, state.client_requests.leader_timeouts, ctx));
+        let batch = batch.clone();
+        let leader = choose_leader(key, state.client_requests.leader_timeouts, ctx);
         let timeout_nanos = ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES);
         ctx.set_timer(Timer::Submit(key_index as u32), Span::from_nanos(timeout_nanos));
         if leader == ctx.me() {

@@ -111,7 +111,8 @@ impl Proposal {
 
     /// Returns the message of the current phase, and the nodes that have answered it.
     pub(super) fn current_message(&self, key: &Value) -> Option<(Message, &BTreeSet<NodeId>)> {
-        let (key, ballot) = (key.clone(), self.ballot);
+        let key = key.clone();
+        let ballot = self.ballot;
         match &self.phase {
             PaxosPhase::Preparing { promised, .. } => Some((Message::Prepare { key, ballot }, promised)),
             PaxosPhase::Accepting { accepted, register } => {

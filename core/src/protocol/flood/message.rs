@@ -62,7 +62,8 @@ pub(super) fn encoded_size(value: &Told) -> usize {
 
 /// Splits the values, in order, into chunks of at most [`MAX_TELL_BYTES`], one for each message.
 pub(super) fn split_by_size(values: InlineList<Told>) -> Vec<Vec<Told>> {
-    let (mut chunks, mut bytes_left) = (Vec::new(), 0);
+    let mut chunks = Vec::new();
+    let mut bytes_left = 0;
     for value in values {
         let size = encoded_size(&value);
         if size > bytes_left || chunks.is_empty() {

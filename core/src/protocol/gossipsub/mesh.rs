@@ -81,7 +81,8 @@ impl Mesh {
     /// Removes silent neighbours, and then grafts or prunes random ones if the mesh is too small or too
     /// large.
     pub(super) fn maintain(&mut self, ctx: &mut Ctx<'_>) {
-        let (now, &Config { d, d_low, d_high, alive, .. }) = (ctx.now(), ctx.config());
+        let now = ctx.now();
+        let &Config { d, d_low, d_high, alive, .. } = ctx.config();
         self.backoffs.retain(|backoff| backoff.until > now);
         let is_silent =
             |member: &&Member| alive.is_some_and(|timeout| now.since(member.confirmed_at) > timeout);

@@ -95,7 +95,8 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
         let sum: u64 = (0..12).map(|_| stream.below(200_000_000)).sum();
         Span::from_nanos(sum - 200_000_000)
     };
-    let (mut now, mut arrivals) = (Time::ZERO, ArrivalWindow::new(Time::ZERO));
+    let mut now = Time::ZERO;
+    let mut arrivals = ArrivalWindow::new(Time::ZERO);
     let mut alarms = [0_u32; 3];
     for heartbeat in 0..count as usize + WINDOW_LEN {
         now = now + draw_interval();

@@ -44,7 +44,8 @@ impl Default for Views {
 
 impl Views {
     pub(super) fn review(&self, review: &mut SettingsReview) {
-        let (&Views { active, passive, walk, passive_walk, period }, default) = (self, Views::default());
+        let &Views { active, passive, walk, passive_walk, period } = self;
+        let default = Views::default();
         review.add_period("hyparview.period", Some(period));
         for (key, size, default) in
             [("hyparview.active", active, default.active), ("hyparview.passive", passive, default.passive)]
@@ -390,7 +391,8 @@ mod tests {
         let mut unvisited: BTreeSet<u32> = live.iter().copied().collect();
         let mut largest = 0;
         while let Some(first) = unvisited.pop_first() {
-            let (mut stack, mut size) = (vec![first], 0);
+            let mut stack = vec![first];
+            let mut size = 0;
             while let Some(node) = stack.pop() {
                 size += 1;
                 let peers = cluster.node(node).view.active.keys().map(|peer| peer.0);

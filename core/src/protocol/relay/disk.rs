@@ -184,7 +184,8 @@ mod tests {
         let [a, b] = [1, 2].map(|node| disk.intern(Stream { node: NodeId(node), disk: 7 }));
         let writes = [(a, 10), (b, 11), (b, 10), (a, 12), (a, 11), (b, 13)];
         let novelties = writes.map(|(id, value)| disk.append(id, &Value::from(value)));
-        let (new, known) = (Novelty::New, Novelty::Known);
+        let new = Novelty::New;
+        let known = Novelty::Known;
         assert_eq!(novelties, [new, new, known, new, known, new]);
         let values = |id, start| disk.values_from(start, id).cloned().collect::<Vec<Value>>();
         assert_eq!(values(a, 0), [10, 12, 11].map(Value::from));

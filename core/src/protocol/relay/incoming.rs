@@ -120,7 +120,8 @@ impl Relay {
     /// A batch that would leave a gap is buffered until the gap is filled.
     fn merge_batches(&mut self, stream_ids: &[StreamId], batches: Vec<Batch>, ctx: &mut Context<'_, Relay>) {
         for (&id, batch) in stream_ids.iter().zip(batches) {
-            let (stream, hops) = (batch.stream(), batch.hops);
+            let stream = batch.stream();
+            let hops = batch.hops;
             let mut next_batch = Some((batch.start, batch.messages));
             while let Some((start, values)) = next_batch {
                 match self.durable.lengths().len_of(id).checked_sub(start) {

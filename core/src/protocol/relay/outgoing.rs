@@ -54,7 +54,8 @@ impl Relay {
     /// Builds and sends the message that `plan` describes, records what the peer was sent, and starts the
     /// timeouts for its reply.
     pub(super) fn send_message(&mut self, to: NodeId, plan: SendPlan, ctx: &mut Context<'_, Relay>) {
-        let (hub, now) = (self.hub, ctx.now());
+        let hub = self.hub;
+        let now = ctx.now();
         let query_id = plan.is_query.then_some(self.next_query_id);
         self.next_query_id += u64::from(plan.is_query);
         self.messages_sent += 1;
@@ -155,7 +156,8 @@ impl Relay {
         if !self.expects_acks(node, ctx) {
             return;
         }
-        let (timeout, is_hub) = (self.ack_timeout(node), node == self.hub);
+        let timeout = self.ack_timeout(node);
+        let is_hub = node == self.hub;
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.awaiting_ack.is_empty()) else {
             return;
         };
@@ -253,7 +255,8 @@ impl Relay {
     /// The extra flush waits for `margin`, to include other late values.
     /// It costs one message for each follower, so it is rate-limited.
     pub(super) fn schedule_follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
-        let (now, period_nanos) = (ctx.now(), self.config.period.as_nanos());
+        let now = ctx.now();
+        let period_nanos = self.config.period.as_nanos();
         let is_within = |since: Time, nanos: u64| since <= now && now.since(since).as_nanos() < nanos;
         let is_cooldown_over = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period_nanos);
         let has_just_flushed = self.is_flush_throttled && is_within(self.flushed_at, period_nanos / 8);

@@ -91,7 +91,8 @@ impl FlushSchedule {
     /// If no flush is expected, the message is sent at once.
     pub(super) fn send_time(&self, now: Time, margin: Span) -> SendTime {
         let Some((flushed_at, period)) = self.last_flush(now) else { return SendTime::Now };
-        let (elapsed, period) = (now.since(flushed_at).as_nanos(), period.as_nanos());
+        let elapsed = now.since(flushed_at).as_nanos();
+        let period = period.as_nanos();
         let deadline = period.saturating_add(FLUSH_GRACE.as_nanos());
         if elapsed >= deadline {
             return SendTime::Now;

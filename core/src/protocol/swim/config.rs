@@ -145,7 +145,8 @@ impl Config {
 /// members.
 fn gossip_rounds(members: u32) -> u32 {
     // This runs for every message, and a few multiplications are faster than a logarithm.
-    let (mut rounds, mut power_of_e) = (1, E);
+    let mut rounds = 1;
+    let mut power_of_e = E;
     while power_of_e < f64::from(members) + 1.0 {
         (rounds, power_of_e) = (rounds + 1, power_of_e * E);
     }

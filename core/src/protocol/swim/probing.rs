@@ -56,7 +56,8 @@ impl Swim {
         // not blame healthy members.
         let scale =
             |span: Span| Span::from_nanos(span.as_nanos().saturating_mul(u64::from(self.slowness) + 1));
-        let (period, timeout) = (scale(config.period), scale(config.ping_timeout()));
+        let period = scale(config.period);
+        let timeout = scale(config.ping_timeout());
         ctx.set_timer(Timer::Period, period);
         if let Some(member) = self.next_member(ctx) {
             self.last_probe_seq += 1;

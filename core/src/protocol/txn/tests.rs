@@ -25,7 +25,8 @@ impl FakeKv {
     /// Answers requests of the node until it sends no more.
     /// Returns all requests and the node's other effects as text.
     fn serve(&mut self, node: &mut Node, effects: Vec<EffectOf<Logger<Lists>>>) -> Vec<String> {
-        let (mut trace, mut effects) = (Vec::new(), std::collections::VecDeque::from(effects));
+        let mut trace = Vec::new();
+        let mut effects = std::collections::VecDeque::from(effects);
         while let Some(effect) = effects.pop_front() {
             match effect {
                 Effect::Ask(service, id, ask) => {
@@ -70,7 +71,8 @@ fn a_transaction_that_fits_into_no_entry_is_rejected() {
     let deep = format!("{}{}", "[".repeat(98), "]".repeat(98));
     for txn in [format!(r#"[["append",1,{long}],["append",2,{long}]]"#), format!(r#"[["append",1,{deep}]]"#)]
     {
-        let (mut kv, mut n0) = (FakeKv::default(), node(0));
+        let mut kv = FakeKv::default();
+        let mut n0 = node(0);
         let effects = n0.request(request(&txn));
         assert!(matches!(
             effects[..],
@@ -84,7 +86,8 @@ fn a_transaction_that_fits_into_no_entry_is_rejected() {
 
 #[test]
 fn transactions_that_do_not_fit_into_one_entry_get_several() {
-    let (mut kv, mut n0) = (FakeKv::default(), node(0));
+    let mut kv = FakeKv::default();
+    let mut n0 = node(0);
     let txn = format!(r#"[["append",1,"{}"]]"#, "x".repeat(600_000));
     let effects = n0.message(NodeId(1), Message::Hand { jobs: vec![job(1, 0, &txn), job(1, 1, &txn)] });
     let mut trace = kv.serve(&mut n0, effects);
@@ -94,7 +97,9 @@ fn transactions_that_do_not_fit_into_one_entry_get_several() {
 
 #[test]
 fn the_node_that_creates_an_entry_becomes_the_leader() {
-    let (mut kv, mut n0, mut n1) = (FakeKv::default(), node(0), node(1));
+    let mut kv = FakeKv::default();
+    let mut n0 = node(0);
+    let mut n1 = node(1);
     let trace = kv.run_txn(&mut n0, r#"[["append", 1, 1], ["r", 1, null]]"#);
     assert_eq!(trace, ["create 0", r#"answer [["append",1,1],["r",1,[1]]]"#]);
     // The second node fails to create entry 0, reads which node created it, and sends its transactions to
@@ -114,7 +119,9 @@ fn the_node_that_creates_an_entry_becomes_the_leader() {
 
 #[test]
 fn after_a_timeout_a_node_catches_up_and_appends_itself() {
-    let (mut kv, mut n0, mut n1) = (FakeKv::default(), node(0), node(1));
+    let mut kv = FakeKv::default();
+    let mut n0 = node(0);
+    let mut n1 = node(1);
     kv.run_txn(&mut n0, r#"[["append", 1, 1]]"#);
     kv.run_txn(&mut n1, r#"[["append", 1, 2]]"#);
     for value in 3..9 {
@@ -134,7 +141,8 @@ fn after_a_timeout_a_node_catches_up_and_appends_itself() {
 
 #[test]
 fn a_restarted_node_replays_the_log_and_ignores_stale_results() {
-    let (mut kv, mut n0) = (FakeKv::default(), node(0));
+    let mut kv = FakeKv::default();
+    let mut n0 = node(0);
     kv.run_txn(&mut n0, r#"[["append", 1, 1]]"#);
     n0.wipe_and_restart();
     let trace = kv.run_txn(&mut n0, r#"[["r", 1, null]]"#);
@@ -147,7 +155,9 @@ fn a_restarted_node_replays_the_log_and_ignores_stale_results() {
 
 #[test]
 fn a_node_that_loses_every_race_writes_beyond_the_end_of_the_log() {
-    let (mut kv, mut n0, mut n1) = (FakeKv::default(), node(0), node(1));
+    let mut kv = FakeKv::default();
+    let mut n0 = node(0);
+    let mut n1 = node(1);
     kv.run_txn(&mut n0, r#"[["append", 1, 1]]"#);
     kv.run_txn(&mut n1, r#"[["append", 1, 2]]"#);
     let mut effects: Vec<_> =

@@ -62,7 +62,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let (scenario, now) = (self.scenario(), self.now);
+            let scenario = self.scenario();
+            let now = self.now;
             let run_failed = self.run_failed.get() || self.sim.running_handler().is_some();
             let checks_determinism = self.journal.checks_determinism;
             // Replay on another thread. A second panic on the unwinding thread would abort the process.

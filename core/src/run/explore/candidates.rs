@@ -75,7 +75,8 @@ fn delayed_arrival_times(points: &[InjectionPoint]) -> Vec<Option<Time>> {
     let mut delayed_arrivals = vec![None; points.len()];
     let mut ungrouped = &messages[..];
     while let Some(&first) = ungrouped.first() {
-        let (mut last_to_arrive, mut group_len) = (first, 1);
+        let mut last_to_arrive = first;
+        let mut group_len = 1;
         while let Some(&next) = ungrouped.get(group_len)
             && points[next].decided.at <= points[last_to_arrive].due
         {

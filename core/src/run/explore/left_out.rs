@@ -128,7 +128,9 @@ impl ExploreResults {
         }
         left_out.extend(bounds.until.map(LeftOut::From));
         left_out.extend(bounds.nodes.clone().map(LeftOut::OtherNodes));
-        let (mut writes, mut unknown, mut no_disk_left) = (0, 0, 0);
+        let mut writes = 0;
+        let mut unknown = 0;
+        let mut no_disk_left = 0;
         for failure in self.0.values().flat_map(|level| &level.failures) {
             match failure.class {
                 Class::Unknown if failure.fingerprint == TOO_MANY_STATES => writes += failure.count,

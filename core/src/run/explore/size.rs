@@ -62,7 +62,8 @@ impl Explorer<'_> {
             let count = self.count_sets(&mut *reruns, &self.roots, &mut Vec::new(), depth, keep_going);
             return count.map(Size::Exactly);
         }
-        let (mut parents, mut leaves) = (0.0, 0.0);
+        let mut parents = 0.0;
+        let mut leaves = 0.0;
         for sample in (0..SAMPLED_PATHS).take_while(|_| keep_going()) {
             let [parent_estimate, leaf_estimate] = self.sample_path(&mut *reruns, sample, depth);
             parents += parent_estimate;

@@ -102,7 +102,9 @@ impl<'a> Rounds<'a> {
         let mut served_count = 0;
         let mut do_followers_answer = false;
         loop {
-            let (mut nodes, mut failure, served_before) = (self.nodes.clone(), None, served_count);
+            let mut nodes = self.nodes.clone();
+            let mut failure = None;
+            let served_before = served_count;
             let is_repeated = served_count == requests.len();
             for &request in if is_repeated { requests } else { &requests[served_count..] } {
                 let entries = self.ask(request, &nodes)?;
@@ -135,8 +137,8 @@ impl<'a> Rounds<'a> {
     pub(super) fn write(&mut self) -> Result<(), CheckError> {
         self.begin_step();
         let others = self.nodes.iter().copied().filter(|node| Some(*node) != self.last_server);
-        let (nodes, mut attempts): (Vec<NodeId>, _) =
-            (self.last_server.into_iter().chain(others).collect(), 0..);
+        let nodes: Vec<NodeId> = self.last_server.into_iter().chain(others).collect();
+        let mut attempts = 0..;
         while !nodes.is_empty() {
             let mut entries = Vec::new();
             for (node, attempt) in nodes.iter().zip(&mut attempts) {
@@ -173,7 +175,8 @@ impl<'a> Rounds<'a> {
         if self.round_start >= self.deadline {
             return Err(CheckError::Failed(problem, Box::new(citation)));
         }
-        let (now, pause) = (self.cluster.now(), self.doubled(FIRST_PAUSE).min(MAX_PAUSE));
+        let now = self.cluster.now();
+        let pause = self.doubled(FIRST_PAUSE).min(MAX_PAUSE);
         self.round_start = (now + pause).min(self.deadline).max(now);
         self.futile_count += 1;
         Ok(())

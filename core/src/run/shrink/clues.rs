@@ -119,7 +119,8 @@ impl Clues {
             (a.at, a.client, a.node) == (b.at, b.client, b.node) && a.request == b.request
         };
         // Both lists have the same order, so one pass finds all that remain.
-        let (mut operations, mut kept) = (Vec::new(), Vec::new());
+        let mut operations = Vec::new();
+        let mut kept = Vec::new();
         for (index, operation) in before.iter().enumerate() {
             if after.get(kept.len()).is_some_and(|next| is_same(next, operation)) {
                 operations.extend(self.is_cited(index).then_some(kept.len()));

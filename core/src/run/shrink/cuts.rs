@@ -70,7 +70,8 @@ impl Cut {
         let keeps_few =
             matches!(self, Cut::CitedAndShort | Cut::Cited | Cut::NearFaults(_) | Cut::Episode(_));
         let retimed = keeps_few.then(|| as_sent(scenario, clues));
-        let (start, scenario) = (load_start(scenario), retimed.as_ref().unwrap_or(scenario));
+        let start = load_start(scenario);
+        let scenario = retimed.as_ref().unwrap_or(scenario);
         let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
         let cut = match self {
             Cut::Aims => return with_exact_aims(scenario, clues).map(Candidate::from),
@@ -138,7 +139,8 @@ fn step_count(scenario: &Scenario) -> usize {
 /// Returns the scenario with each request at the time when it was sent.
 /// It then stays there when the one that it waited for is removed.
 fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
-    let (mut copy, end) = (scenario.clone(), storm_end(scenario).unwrap_or(Time::MAX));
+    let mut copy = scenario.clone();
+    let end = storm_end(scenario).unwrap_or(Time::MAX);
     for (index, operation) in copy.operations.iter_mut().flatten().enumerate() {
         operation.at = clues
             .record

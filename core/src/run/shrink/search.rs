@@ -155,7 +155,8 @@ impl<'a> Search<'a> {
             let end = state.advance(keep_going);
             if let Some((summary, timeline)) = state.check_result()? {
                 let position = state.shrinker.position();
-                let (scenario, fingerprint) = (state.shrinker.smallest, symptom.fingerprint.clone());
+                let scenario = state.shrinker.smallest;
+                let fingerprint = symptom.fingerprint.clone();
                 return Ok(Shrunk {
                     scenario,
                     summary,
@@ -340,7 +341,8 @@ impl SearchState<'_> {
         let size = self.search.jobs.clamp(1, self.streak.length + 1 + head_start);
         // Most candidates of a program are rejected.
         let expects_acceptance = self.streak.is_accepting && (!is_program || self.streak.length >= 2);
-        let (mut lookahead, mut batch) = (self.shrinker.clone(), Vec::new());
+        let mut lookahead = self.shrinker.clone();
+        let mut batch = Vec::new();
         while let Some(candidate) = &lookahead.candidate {
             let key = candidate.to_key();
             let is_accepted = match self.trials.outcome(key) {
@@ -368,7 +370,8 @@ impl SearchState<'_> {
     /// well. Otherwise returns to an earlier scenario, from which the search goes on more carefully.
     fn check_result(&mut self) -> Result<Option<FullRun>, SearchError> {
         let checkpoint = self.accepted.last().expect("the original scenario stays");
-        let (subject, is_original) = (checkpoint.subject(), self.accepted.len() == 1);
+        let subject = checkpoint.subject();
+        let is_original = self.accepted.len() == 1;
         let controls = Control::ALL.into_iter().filter(|_| !is_original);
         // The caller checks a program for determinism. If it failed that check, one of two runs has to fail.
         let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };

@@ -108,7 +108,8 @@ impl Setting {
     }
 
     fn list_simpler(self, scenario: &Scenario) -> Vec<Scenario> {
-        let (mut candidates, start) = (Vec::new(), load_start(scenario));
+        let mut candidates = Vec::new();
+        let start = load_start(scenario);
         let mut propose = |edit: &dyn Fn(&mut Scenario)| {
             let mut copy = scenario.clone();
             edit(&mut copy);
@@ -395,7 +396,8 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
             continue;
         }
         for index in 0..nodes.len() {
-            let (mut smaller, mut remaining) = (kind.clone(), nodes.clone());
+            let mut smaller = kind.clone();
+            let mut remaining = nodes.clone();
             remaining.remove(index);
             *targets_mut(&mut smaller)[set_index] = NodeSet::from_nodes(remaining);
             candidates.push(smaller);

@@ -83,7 +83,8 @@ pub(super) fn start_times(scenario: &Scenario) -> Vec<Time> {
 /// Returns the distinct times from the end of the warm-up to the end of the storm at which something happens,
 /// including those two.
 pub(super) fn instants(scenario: &Scenario) -> Vec<Time> {
-    let (start, end) = (load_start(scenario), storm_end(scenario));
+    let start = load_start(scenario);
+    let end = storm_end(scenario);
     let mut times = start_times(scenario);
     let fault_ends = scenario.faults.iter().filter_map(end_of);
     times.extend(fault_ends.filter(|time| end.is_none_or(|end| *time < end)));

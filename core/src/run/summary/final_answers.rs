@@ -41,7 +41,8 @@ pub(in crate::run) struct FinalAnswers {
 
 impl FinalAnswers {
     pub(in crate::run) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> FinalAnswers {
-        let (mut answers, mut failures) = (FinalAnswers::default(), IndexMap::default());
+        let mut answers = FinalAnswers::default();
+        let mut failures = IndexMap::default();
         answers.is_unasked = W::final_request().is_some();
         for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
             answers.is_unasked = false;
@@ -139,7 +140,8 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
         summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
         return Vec::new();
     }
-    let (mut excused, mut refusing) = (Vec::new(), Vec::new());
+    let mut excused = Vec::new();
+    let mut refusing = Vec::new();
     for (node, reason) in failures {
         match reason {
             Reason::Rejected(error) if describes_state(error.code) => refusing.push(*node),

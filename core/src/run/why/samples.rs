@@ -107,7 +107,8 @@ pub(super) fn with_threads<F: FnMut(Reseed) -> ReplayOutcome, T>(
     new_replay: impl Fn() -> F + Sync,
     search: impl FnOnce(&ReplayPool, F) -> T,
 ) -> T {
-    let (pool, new_replay) = (ReplayPool::default(), &new_replay);
+    let pool = ReplayPool::default();
+    let new_replay = &new_replay;
     std::thread::scope(|scope| {
         for _ in 1..thread_count {
             // If spawning fails, continue with fewer threads.

@@ -49,7 +49,8 @@ impl fmt::Display for ScenarioError {
 
 impl ScenarioError {
     pub(super) fn new(text: impl Into<String>) -> ScenarioError {
-        let (text, cause) = (text.into(), Box::new(Cause::Other));
+        let text = text.into();
+        let cause = Box::new(Cause::Other);
         ScenarioError {
             path: String::new(),
             text,

@@ -83,7 +83,8 @@ mod tests {
 
     #[test]
     fn overtaking_transmissions_wait_for_each_other_and_postpone_the_others() {
-        let (mut link, at) = (LinkQueue::default(), |millis| Time::ZERO + ms(millis));
+        let mut link = LinkQueue::default();
+        let at = |millis| Time::ZERO + ms(millis);
         let long = link.append(at(0), ms(100));
         let ends = [(); 3].map(|()| link.try_overtake(at(10), ms(5), ms(9)));
         assert_eq!(ends, [Some(at(15)), Some(at(20)), None]);

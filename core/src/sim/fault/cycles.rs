@@ -128,10 +128,12 @@ impl Cycle {
         let all_or_some = |stream: &mut Stream| {
             if stream.below(2) == 0 { all_nodes.clone() } else { draw_targets(members, stream) }
         };
-        let (mut at, end) = (Time::ZERO + draw_gap(stream), Time::ZERO + window);
+        let mut at = Time::ZERO + draw_gap(stream);
+        let end = Time::ZERO + window;
         let mut faults = Vec::new();
         while at < end {
-            let (lasts, gap) = (draw_span(stream).min(end.since(at)), draw_gap(stream));
+            let lasts = draw_span(stream).min(end.since(at));
+            let gap = draw_gap(stream);
             let mut add = |lasts, fault| faults.push(Fault { at, lasts: Some(lasts), fault });
             match self {
                 Cycle::AllDown(outage) => add(shorten(lasts, stream), outage.of(all_nodes.clone())),
@@ -143,13 +145,15 @@ impl Cycle {
                         range = range.div_ceil(stalls.one_in.into());
                         add(lasts, FaultKind::Stall(stalls));
                     }
-                    let (nth, down) = (1 + stream.below(range) as u32, shorten(gap, stream));
+                    let nth = 1 + stream.below(range) as u32;
+                    let down = shorten(gap, stream);
                     let wait = Span::from_nanos(2 * mean_nanos * MAX_WAITING_CYCLES).min(end.since(at));
                     add(wait, FaultKind::Aimed(AimedFault { fault, nodes, during, nth, down }));
                 }
                 Cycle::SlowSyncs => {
                     let mean = Span::from_millis(stream.pick_one(&SYNC_MILLIS));
-                    let (nodes, sync) = (all_or_some(stream), Some(Latency::Exponential { mean }));
+                    let nodes = all_or_some(stream);
+                    let sync = Some(Latency::Exponential { mean });
                     add(lasts, FaultKind::Disk(DiskFault { nodes, sync, fails: false }));
                 }
                 Cycle::Stalls => add(lasts, FaultKind::Stall(draw_stalls(all_or_some(stream), stream))),

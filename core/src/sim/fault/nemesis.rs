@@ -386,7 +386,8 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             draw_settings(kind, draw_targets(members, stream), stream)
         }
         NemesisKind::Flaky => {
-            let (loss, duplicate) = (Chance::new(0.3), Chance::new(0.1));
+            let loss = Chance::new(0.3);
+            let duplicate = Chance::new(0.1);
             FaultKind::Link(LinkOverride { loss, duplicate, ..all_links })
         }
         NemesisKind::Slow => {
@@ -404,7 +405,8 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),
         NemesisKind::Disk => {
-            let (nodes, fails) = (pick_up_to(stream, third), stream.below(2) == 0);
+            let nodes = pick_up_to(stream, third);
+            let fails = stream.below(2) == 0;
             let sync = (!fails).then_some(Latency::Exponential { mean: Span::from_millis(200) });
             FaultKind::Disk(DiskFault { nodes, sync, fails })
         }
@@ -479,7 +481,8 @@ mod tests {
 
     #[test]
     fn kills_and_suspensions_share_a_schedule_in_maelstrom() {
-        let (storm, members) = (Span::from_secs(2_000), Members::all(5));
+        let storm = Span::from_secs(2_000);
+        let members = Members::all(5);
         let draw = |kinds: &[NemesisKind], profile| {
             let nemesis =
                 Nemesis { kinds: kinds.to_vec(), interval: Span::from_secs(1), ..Nemesis::default() };

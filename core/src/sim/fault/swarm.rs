@@ -71,7 +71,8 @@ impl Nemesis {
     /// Independently, two thirds have about one to eight actions in each unit.
     /// They give the rules their cues, and many failures need several in a row.
     pub(super) fn draw_background(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
-        let (mut kinds, stream) = (self.kinds_to_mix(), &mut Key::new(seed, "backdrop").stream());
+        let mut kinds = self.kinds_to_mix();
+        let stream = &mut Key::new(seed, "backdrop").stream();
         let has_swarm = stream.below(3) == 0;
         let has_actions = stream.below(3) > 0 && kinds.contains(&NemesisKind::Action);
         kinds.retain(|kind| Effect::of(*kind).is_none() && *kind != NemesisKind::Action);
@@ -154,7 +155,8 @@ impl Nemesis {
         let mean_duration = if is_crash { mean_gap >> stream.below(8) } else { mean_gap << stream.below(2) };
         let may_crash_all = kind == NemesisKind::Crash && stream.below(2) == 1;
         let draw_span = |stream: &mut Stream, mean: u64| Span::from_nanos(1 + stream.below(2 * mean.max(1)));
-        let (mut at, end) = (Time::ZERO + draw_span(stream, mean_gap), Time::ZERO + fault_window);
+        let mut at = Time::ZERO + draw_span(stream, mean_gap);
+        let end = Time::ZERO + fault_window;
         let mut faults = Vec::new();
         while at < end {
             let lasts = draw_span(stream, mean_duration).min(end.since(at));

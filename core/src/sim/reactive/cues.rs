@@ -122,7 +122,8 @@ impl CueFinder {
         // Each class is half an octave.
         let class = (body.body_length() as u64).max(1).pow(2).ilog2();
         self.message_count += 1;
-        let (count, memory) = (self.message_count, MEMORY * self.peer_count as u64);
+        let count = self.message_count;
+        let memory = MEMORY * self.peer_count as u64;
         let is_rare =
             self.latest.insert((src, dst, class), count).is_none_or(|latest| count - latest > memory);
         if self.latest.len() as u64 > MIN_KEPT_KINDS.max(2 * memory) {

@@ -105,7 +105,8 @@ impl Reactor {
         (start, storm_end): (Time, Time),
         has_writes: bool,
     ) -> Option<Reactor> {
-        let (mut stream, unit) = (Key::new(seed, "reactive").stream(), nemesis.interval);
+        let mut stream = Key::new(seed, "reactive").stream();
+        let unit = nemesis.interval;
         let scope = scope.unwrap_or_else(|| FaultScope::all(members));
         let mut effects = nemesis.effects();
         effects.retain(|effect| *effect != Effect::Cut || !scope.links.is_empty());
@@ -295,7 +296,8 @@ impl Reactor {
     /// Most failures need at most three events, and one of them at a bad moment (Yuan et al., OSDI 2014).
     fn draw_chain(&mut self, now: Time) -> Burst {
         use CueKind::{NewBusiest, Restart};
-        let (stream, mut rules) = (&mut self.stream, Vec::<RuleState>::new());
+        let stream = &mut self.stream;
+        let mut rules = Vec::<RuleState>::new();
         for _ in 0..stream.pick_one(&[1, 2, 2, 3, 3, 4]) {
             // These two follow from earlier faults.
             let mut cues = Vec::from_iter(

@@ -43,6 +43,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         | TraceEvent::Split(_, text) => text.to_owned(),
         _ => body.unwrap_or_default(),
     };
-    let (type_name, body) = (csv_field(&type_name), csv_field(&body));
+    let type_name = csv_field(&type_name);
+    let body = csv_field(&body);
     format!("{},{kind},{src},{dst},{sent_ns},{drop_cause},{type_name},{body}\n", now.as_nanos())
 }

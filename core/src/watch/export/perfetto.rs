@@ -200,7 +200,8 @@ impl PerfettoEncoder {
     /// `scope` is "process" for a group, and "thread" for a track.
     fn add_metadata(&mut self, (pid, tid): Track, scope: &str, name: &str, sort_index: u64) {
         for (key, value) in [("name", json!(name)), ("sort_index", json!(sort_index))] {
-            let (name, args) = (format!("{scope}_{key}"), json!({ key: value }));
+            let name = format!("{scope}_{key}");
+            let args = json!({ key: value });
             self.add_line(&json!({ "ph": "M", "pid": pid, "tid": tid, "name": name, "args": args }));
         }
     }
@@ -227,7 +228,8 @@ impl PerfettoEncoder {
 
     /// Adds a message as a slice at the sender, a slice at the receiver, and a flow arrow between them.
     fn add_message(&mut self, now: Time, Envelope { src, dst, sent }: Envelope, body: &str) {
-        let (name, send_args) = (body_type(body), json!({ "to": dst.to_string() }));
+        let name = body_type(body);
+        let send_args = json!({ "to": dst.to_string() });
         self.add_slice(node_track(src), &format!("sends {name}"), sent..sent, send_args);
         self.add_slice(node_track(dst), &name, now..now, json!({ "from": src.to_string(), "body": body }));
         self.arrow_count += 1;

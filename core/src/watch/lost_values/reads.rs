@@ -67,7 +67,8 @@ mod tests {
     #[test]
     fn a_scan_agrees_with_a_search_for_each_value() {
         let values = [0, 63, 64, 130, 290, 999].map(Value::from);
-        let (mut scanner, mut seen) = (ReadScanner::new(&values), ValueSet::default());
+        let mut scanner = ReadScanner::new(&values);
+        let mut seen = ValueSet::default();
         for number in 0..400 {
             if number == 250 {
                 seen = ValueSet::default();

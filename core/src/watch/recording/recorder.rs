@@ -248,7 +248,8 @@ impl Recorder {
     /// format is unknown.
     fn record_event(&mut self, now: Time, node: NodeId, event: &dyn Payload) {
         let Some(decoded) = decode_event(event) else {
-            let (description, kind) = (describe_payload(event, 60), payload_type(event));
+            let description = describe_payload(event, 60);
+            let kind = payload_type(event);
             let text = self.recording.event_texts.intern_bounded(MAX_EVENT_TEXTS, &description, &kind);
             return self.recording.events.push((now, node, text));
         };
@@ -344,7 +345,8 @@ impl Recorder {
         self.current_input = (node, operation.map_or(CurrentInput::Other, CurrentInput::Operation));
         let value = operation.and_then(|index| self.recording.operations[index].value);
         if let (Basis::Observed, Some(value)) = (self.basis, value) {
-            let (path, kind) = (PathHash::IN_REQUEST, ClaimKind::Delivered);
+            let path = PathHash::IN_REQUEST;
+            let kind = ClaimKind::Delivered;
             self.add_claim(Claim { time: now, node, value, message: None, path, kind });
         }
     }
@@ -377,7 +379,8 @@ impl Recorder {
         if outcome != Outcome::Ok {
             return;
         }
-        let (invoked_at, node) = (operation.asked, operation.node);
+        let invoked_at = operation.asked;
+        let node = operation.node;
         match (operation.effects, operation.value) {
             (ReadOrWrite::Changes, Some(value)) if self.values.acknowledge(value, now) => {
                 self.ack_times.push(now)

@@ -75,7 +75,8 @@ impl Sightings {
         node: NodeId,
         returned: &ValueMatches,
     ) -> ReadDiff {
-        let (known, mut diff) = (self.values_mut(node), ReadDiff::default());
+        let known = self.values_mut(node);
+        let mut diff = ReadDiff::default();
         known.retain(|value, sighting| {
             let keep = returned.contains_key(value) || sighting.since >= invoked_at;
             if !keep {

@@ -99,7 +99,8 @@ impl Spread {
 /// Returns twice the median time until 90 % of the nodes have a value, but at least [`MIN_GRACE_PERIOD`].
 fn grace_period(recording: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
     let threshold = members.present_count() - members.present_count() / 10;
-    let (mut counts, mut times) = (vec![0; values.len()], Vec::new());
+    let mut counts = vec![0; values.len()];
+    let mut times = Vec::new();
     for update in recording.news.iter().filter(|update| update.how.is_new()) {
         let index = update.value as usize;
         counts[index] += 1;

@@ -130,7 +130,8 @@ impl Payload for CountingPayload {
 #[test]
 fn messages_are_serialized_only_until_enough_texts_are_kept() {
     let count_bodies = |window, count: u64| {
-        let (mut recorder, message) = (Recorder::new(window), CountingPayload::default());
+        let mut recorder = Recorder::new(window);
+        let message = CountingPayload::default();
         for nanos in 0..count {
             let envelope = Envelope { src: NodeId(0), dst: NodeId(1), sent: Time::from_nanos(nanos) };
             recorder.see(Time::from_nanos(nanos), &TraceEvent::Deliver(envelope, &message));

@@ -109,7 +109,8 @@ mod tests {
 
     #[test]
     fn hop_counts_are_not_taken_for_values() {
-        let (mut paths, mut values) = (ValuePaths::default(), ValueTable::default());
+        let mut paths = ValuePaths::default();
+        let mut values = ValueTable::default();
         let add = |values: &mut ValueTable, value: u32| {
             values.intern_request(&format!(r#"{{"type": "put", "it": {value}}}"#))
         };

@@ -520,7 +520,8 @@ fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[S
     }
     let find_write = |value: &String| {
         let numbers = find_numbers(value);
-        let (values, text) = (numbers.iter().map(|number| number.value).collect(), Some(value.clone()));
+        let values = numbers.iter().map(|number| number.value).collect();
+        let text = Some(value.clone());
         let has_value = |request: &&Request| {
             let label = texts.at(request.invoke).label.to_string();
             words(value).all(|word| words(&label).any(|other| other == word))

@@ -103,7 +103,8 @@ pub(super) struct Start {
 }
 
 pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
-    let (mut starts, mut starting) = (Vec::new(), IndexMap::default());
+    let mut starts = Vec::new();
+    let mut starting = IndexMap::default();
     for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
         match *event {
             Event::Life(node, life @ (Life::Starts | Life::Restarts)) => {

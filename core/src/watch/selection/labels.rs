@@ -109,7 +109,8 @@ impl Labeller<'_> {
         let type_keys = if depth == 0 { &TYPE_KEYS[..] } else { &TYPE_KEYS[..1] };
         let tag = type_keys.iter().find_map(|key| Some((*key, as_string(fields.get(*key)?.get())?)));
         let is_shown = |(key, value): &(&String, &&RawValue)| {
-            let (key, value) = (key.as_str(), value.get());
+            let key = key.as_str();
+            let value = value.get();
             let is_address = depth == 0 && ADDRESS_KEYS.contains(&key) && is_node_name(value);
             let is_empty = value == "null" && !CONTENT_KEYS.contains(&key);
             let is_tag = tag.as_ref().is_some_and(|(tag_key, _)| *tag_key == key);
@@ -185,7 +186,8 @@ impl Labeller<'_> {
         if items.len() > 1 && length > MAX_RECORDS_BYTES && items[0].get().starts_with('{') {
             return self.records(items, depth);
         }
-        let (mut texts, mut omitted) = (Vec::new(), 0);
+        let mut texts = Vec::new();
+        let mut omitted = 0;
         for (index, item) in items.iter().enumerate() {
             let is_at_end = items.len() <= MAX_LIST_ITEMS || index == 0 || index + 2 >= items.len();
             let may_be_followed = || self.followed.iter().any(|value| item.get().contains(value.as_str()));
@@ -383,7 +385,9 @@ fn short_text(text: &str) -> String {
 fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
     let is_word =
         |bytes: &[u8]| bytes.iter().all(u8::is_ascii_lowercase) || bytes.iter().all(u8::is_ascii_uppercase);
-    let (mut strings, mut tail, mut offset) = (Vec::new(), data, 0);
+    let mut strings = Vec::new();
+    let mut tail = data;
+    let mut offset = 0;
     for run in data.split(|byte| !(b' '..=b'~').contains(byte)) {
         // Among words, a short string is known by the length before it.
         let is_counted = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();

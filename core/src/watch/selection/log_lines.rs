@@ -56,9 +56,11 @@ pub(super) fn without_prefix(line: &str, node: NodeId) -> String {
 /// Returns the level, the message and the other fields of a structured line.
 fn from_json(line: &str) -> Option<String> {
     let fields: Fields<'_> = serde_json::from_str(line).ok()?;
-    let (mut head, mut rest) = (Vec::new(), Vec::new());
+    let mut head = Vec::new();
+    let mut rest = Vec::new();
     for (key, value) in &fields {
-        let (key, text) = (key.as_str(), serde_json::from_str::<String>(value.get()).ok());
+        let key = key.as_str();
+        let text = serde_json::from_str::<String>(value.get()).ok();
         match text {
             _ if TIME_KEYS.contains(&key) || key == "caller" || key == "logger" => {}
             Some(level) if LEVEL_KEYS.contains(&key) => {
@@ -80,7 +82,8 @@ fn from_words(line: &str, node: &str) -> String {
     let clock = all.iter().take(PREFIX_WORDS).position(|word| is_clock(bare(word)));
     let mut kept: Vec<String> = Vec::new();
     // Whether only the prefix has been seen so far, and an opening bracket that was dropped with its word.
-    let (mut is_leading, mut open_bracket) = (true, None);
+    let mut is_leading = true;
+    let mut open_bracket = None;
     for (index, word) in all.iter().enumerate() {
         let text = bare(word);
         let value =

@@ -52,9 +52,11 @@ pub(super) fn may_contain(body: &str, value: &Value) -> bool {
 /// Returns for each entry the indices in `followed` of what it carries: the only number, or two of the
 /// numbers.
 pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<Vec<usize>> {
-    let (mut requested, mut request_names) = (IndexSet::default(), IndexSet::default());
+    let mut requested = IndexSet::default();
+    let mut request_names = IndexSet::default();
     // Names that hold other numbers too, and followed numbers that appeared before any request had them.
-    let (mut foreign_names, mut premature) = (IndexSet::default(), IndexSet::default());
+    let mut foreign_names = IndexSet::default();
+    let mut premature = IndexSet::default();
     for (position, entry) in entries.iter().enumerate() {
         let is_write = matches!(entry.event, Event::Invoke { access: ReadOrWrite::Changes, .. });
         for number in &texts.at(position).numbers {

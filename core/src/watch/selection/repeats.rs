@@ -142,7 +142,8 @@ fn split_stream(
     };
     let stream_length = positions.len();
     let changed = |pair: &[usize]| {
-        let (old, new) = (&texts.at(pair[0]).numbers, &texts.at(pair[1]).numbers);
+        let old = &texts.at(pair[0]).numbers;
+        let new = &texts.at(pair[1]).numbers;
         (0..old.len().max(new.len())).filter(|index| old.get(*index) != new.get(*index))
     };
     let mut changes: Vec<usize> = Vec::new();
@@ -155,7 +156,8 @@ fn split_stream(
     let pace =
         Pace::new(&positions.iter().map(|position| departure(&entries[*position])).collect::<Vec<_>>());
     let begin = |index: usize| {
-        let (position, is_on_schedule) = (positions[index], pace.is_on_schedule(index));
+        let position = positions[index];
+        let is_on_schedule = pace.is_on_schedule(index);
         Series { position, count: 1, is_on_schedule }
     };
     let mut series = begin(0);

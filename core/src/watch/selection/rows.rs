@@ -169,7 +169,8 @@ fn is_immediate_answer(analysis: &Analysis<'_>, item: Item<'_>) -> bool {
 
 /// Returns whether an item belongs into the row directly above it.
 fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
-    let (first, last) = (row[0], row[row.len() - 1]);
+    let first = row[0];
+    let last = row[row.len() - 1];
     let [earlier, later] = [first, item].map(|item| &analysis.entries[item.position]);
     let is_same_text = analysis.texts.at(first.position).hash == analysis.texts.at(item.position).hash;
     let is_soon = later.at.since(earlier.at) <= analysis.usual_latency;
@@ -198,10 +199,8 @@ fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
         (Subject::Note(_, Note::Timer, _), _) => false,
         (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,
         (Subject::Messages(a), Subject::Messages(b)) => {
-            let (to, fate) = (
-                |item: Item<'_>| item.candidate.nodes[1],
-                |item: Item<'_>| message(analysis, item.position).1,
-            );
+            let to = |item: Item<'_>| item.candidate.nodes[1];
+            let fate = |item: Item<'_>| message(analysis, item.position).1;
             let is_alike = a.len() == 1 && b.len() == 1 && to(first) == to(item) && fate(first) == fate(item);
             // The row of a late message says when it was sent.
             let is_late = analysis.is_late(first.position) || analysis.is_late(item.position);
@@ -420,7 +419,9 @@ impl<'a> RowWriter<'a> {
     /// Returns the last row of a diagram whose problem is no wrong outcome.
     fn problem(&self) -> Option<Row> {
         let Analysis { focus, entries, .. } = self.analysis;
-        let (kind, at, last) = (focus.problem.as_ref()?, focus.until?, entries.len().checked_sub(1)?);
+        let kind = focus.problem.as_ref()?;
+        let at = focus.until?;
+        let last = entries.len().checked_sub(1)?;
         let (mark, text) = match (ProblemKind::from_kind(kind), &focus.nodes[..]) {
             (Some(ProblemKind::Panic), [node]) => (Mark::Becomes(LaneState::Down), format!("{node} panics")),
             _ => (Mark::Note, printable(problem_title(kind))),

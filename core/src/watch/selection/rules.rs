@@ -203,7 +203,8 @@ impl<'a> Rules<'a> {
     /// Returns whether a message or a note has a value or an id of a request that matters.
     /// An event may name a node of the evidence instead.
     fn is_carrier(&self, candidate: &Candidate) -> bool {
-        let (analysis, position) = (self.analysis, candidate.position);
+        let analysis = self.analysis;
+        let position = candidate.position;
         let is_named = |word: &str| word.parse().is_ok_and(|node| analysis.focus.nodes.contains(&node));
         match candidate.subject {
             Subject::Note(_, Note::Emits, _) if analysis.focus.cited.is_empty() => {
@@ -314,7 +315,8 @@ impl<'a> Rules<'a> {
     fn stalls(&self) -> List<'a> {
         let Analysis { entries, focus, .. } = self.analysis;
         let matters = |candidate: &Candidate, node, lasts: Span| {
-            let (end, serves) = (self.entry(candidate).at + lasts, self.role(candidate) > Role::Other);
+            let end = self.entry(candidate).at + lasts;
+            let serves = self.role(candidate) > Role::Other;
             let mut during =
                 entries[candidate.position..].iter().take(MAX_SEARCHED).take_while(|entry| entry.at <= end);
             during.any(|entry| match entry.event {

@@ -69,7 +69,8 @@ enum Format {
 impl Texts {
     pub(super) fn new(entries: &[Entry], labeller: Labeller<'_>) -> Texts {
         let mut known: IndexMap<(Format, &str), u32> = IndexMap::default();
-        let (mut distinct, mut indices) = (Vec::new(), Vec::new());
+        let mut distinct = Vec::new();
+        let mut indices = Vec::new();
         for Entry { event, body, .. } in entries {
             let (format, body) = match *event {
                 Event::Note(node, Note::Log) => (Format::Log(node), &**body),
@@ -139,7 +140,8 @@ fn hash_outline(label: &str) -> u64 {
 }
 
 pub(super) fn find_numbers(text: &str) -> Vec<Number> {
-    let (mut name, mut numbers) = (0, Vec::new());
+    let mut name = 0;
+    let mut numbers = Vec::new();
     for word in words(text) {
         let value = hash_of(word);
         if !has_digit(word) {

@@ -579,7 +579,8 @@ impl Observer for Timeline {
             }
             TraceEvent::File(node, operation) => self.push_file(now, node, operation),
             TraceEvent::Wait { node, waiter, awaited, since } => {
-                let (at, event) = (since.unwrap_or(now), Event::Note(node, Note::Waits));
+                let at = since.unwrap_or(now);
+                let event = Event::Note(node, Note::Waits);
                 let position = self.entries.partition_point(|entry| entry.at <= at);
                 let next_serials = [
                     self.entries.get(position).map(|next| next.serial),

@@ -37,7 +37,8 @@ pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> Strin
 /// Breaks a text into at most `max_lines` lines of at most `width` columns.
 /// A text that is too long loses its middle.
 pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
-    let (mut lines, mut rest) = (Vec::new(), text);
+    let mut lines = Vec::new();
+    let mut rest = text;
     while width_of(rest) > width {
         if lines.len() + 1 >= max_lines {
             let start = if lines.is_empty() { &rest[..fitting_start(rest, width / 2)] } else { "" };

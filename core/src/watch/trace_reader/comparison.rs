@@ -15,7 +15,8 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
         return true;
     }
     let (Some(mut a), Some(mut b)) = (parse(a), parse(b)) else { return false };
-    let (a_is_v1, b_is_v1) = (rename_fields_of_format_1(&mut a), rename_fields_of_format_1(&mut b));
+    let a_is_v1 = rename_fields_of_format_1(&mut a);
+    let b_is_v1 = rename_fields_of_format_1(&mut b);
     if a_is_v1 || b_is_v1 {
         for key in ["changes", "what"] {
             a.remove(key);

@@ -123,7 +123,9 @@ impl TraceLine<'_> {
     /// Returns `None` if the kind is unknown, or a field is missing or invalid.
     pub(super) fn replay(&self, observer: &mut dyn Observer) -> Option<()> {
         let time = Time::from_nanos(self.at_ns);
-        let (src, dst, drop_cause) = (self.src.as_deref(), self.dst.as_deref(), self.drop_cause.as_deref());
+        let src = self.src.as_deref();
+        let dst = self.dst.as_deref();
+        let drop_cause = self.drop_cause.as_deref();
         let node = || parse_node(self.node.as_deref()?);
         let request_ids = || Some((self.operation?, parse_client(src?)?, parse_node(dst?)?));
         let response_ids = || Some((self.operation?, parse_client(dst?)?, parse_node(src?)?));
@@ -195,7 +197,8 @@ impl TraceLine<'_> {
             }
             "writes_lost" => TraceEvent::WritesLost(node()?),
             "stall" => {
-                let (call, lasts) = (self.call.as_deref()?, Span::from_nanos(self.for_ns?));
+                let call = self.call.as_deref()?;
+                let lasts = Span::from_nanos(self.for_ns?);
                 TraceEvent::Stall { node: node()?, thread: self.thread?, call, lasts }
             }
             "timer" => {

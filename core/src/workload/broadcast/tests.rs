@@ -34,7 +34,8 @@ fn collect_events(members: &Members, story: &SetStory) -> PropagationLog {
 }
 
 fn judge(nodes: u32, text: &str) -> Judged<Figures> {
-    let (members, story) = (Members::all(nodes), story(text));
+    let members = Members::all(nodes);
+    let story = story(text);
     let run_context = story.run_context(&members);
     Broadcast::judge(&history(&story), &collect_events(&members, &story), &run_context)
 }
@@ -191,9 +192,11 @@ fn requests_for_statistics_are_not_judged() {
 
 #[test]
 fn the_log_counts_deliveries_repairs_and_redundant_copies_separately() {
-    let (members, value) = (Members::all(3), Value::from(1));
+    let members = Members::all(3);
+    let value = Value::from(1);
     let mut log = Broadcast::witness(&members);
-    let (time, value) = (Time::ZERO, || value.clone());
+    let time = Time::ZERO;
+    let value = || value.clone();
     log.see(time, NodeId(0), &Event::Delivered { value: value(), hops: 0 });
     log.see(time, NodeId(1), &Event::Delivered { value: value(), hops: 1 });
     log.see(time, NodeId(1), &Event::Redundant { value: value() });

@@ -73,7 +73,8 @@ fn describe_extra_element(lists: [&[Json]; 2]) -> Option<[String; 2]> {
 
 /// Quotes the part of a text around the character with this index.
 fn excerpt(text: &str, index: usize) -> String {
-    let (start, end) = (index.saturating_sub(CONTEXT_CHARS), index + CONTEXT_CHARS);
+    let start = index.saturating_sub(CONTEXT_CHARS);
+    let end = index + CONTEXT_CHARS;
     let part: String = text.chars().take(end).skip(start).collect();
     let dots = |is_cut: bool| if is_cut { ".." } else { "" };
     format!("{}{}{}", dots(start > 0), Json::from(part), dots(text.chars().count() > end))

@@ -150,7 +150,8 @@ impl Adds {
 
     /// Returns the sums that the strict verdict accepts in a final read: forgiven adds may be missing.
     fn strict_sums(&self) -> Sums {
-        let (mut definite, mut optional) = (self.sum, self.indeterminate.clone());
+        let mut definite = self.sum;
+        let mut optional = self.indeterminate.clone();
         for ForgivenAdd { delta, .. } in &self.forgiven {
             definite -= i128::from(*delta);
             optional.push(*delta);
@@ -210,7 +211,8 @@ pub(super) fn judge(
 ) -> Judged<Figures> {
     let adds = Adds::from_history(history, ledger, run_context);
     let reads = FinalReads::from_history(history, &run_context.survivors());
-    let (maelstrom_sums, strict_sums) = (adds.maelstrom_sums(), adds.strict_sums());
+    let maelstrom_sums = adds.maelstrom_sums();
+    let strict_sums = adds.strict_sums();
     let maelstrom_errors = reads.values_outside(&maelstrom_sums);
     let strict_errors = reads.values_outside(&strict_sums);
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
@@ -348,7 +350,8 @@ fn count_rows(
         summary += &format!(", {} forgiven ({reason})", adds.forgiven.len());
     }
     let values = if reads.by_value.is_empty() { "none".to_owned() } else { reads.describe_values() };
-    let (sum, ranges) = (adds.sum, format_ranges(acceptable));
+    let sum = adds.sum;
+    let ranges = format_ranges(acceptable);
     let reads_summary = format!("{values}; acknowledged adds sum up to {sum}, acceptable: {ranges}");
     vec![("adds", summary), ("final reads", reads_summary)]
 }

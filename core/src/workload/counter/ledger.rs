@@ -221,7 +221,8 @@ mod tests {
     #[test]
     fn losing_one_of_two_equal_adds_counts_as_a_loss() {
         let slot = Slot { node: NodeId(0), nonce: 7 };
-        let (interval, wipes) = ((at("10ms"), at("13ms")), [(NodeId(0), at("20ms"))]);
+        let interval = (at("10ms"), at("13ms"));
+        let wipes = [(NodeId(0), at("20ms"))];
         let mut ledger = Ledger::new(&Members::all(2));
         ledger.add(at("11ms"), slot, 3, 3);
         ledger.add(at("12ms"), slot, 3, 6);

@@ -19,7 +19,8 @@ pub(super) struct LoadReads {
 }
 
 pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunContext<'_>) -> LoadReads {
-    let (mut adds, mut reads) = (Vec::new(), Vec::new());
+    let mut adds = Vec::new();
+    let mut reads = Vec::new();
     for entry in history {
         match (&entry.request, &entry.outcome) {
             (Request::Add { delta }, Outcome::Ok(_) | Outcome::Info(_) | Outcome::Open) => {
@@ -33,7 +34,8 @@ pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunConte
     }
     adds.sort_unstable();
     reads.sort_by_key(|(read, _)| read.completed.index);
-    let (mut adds, mut sums) = (adds.into_iter().peekable(), Sums::reachable(0, []));
+    let mut adds = adds.into_iter().peekable();
+    let mut sums = Sums::reachable(0, []);
     let mut problems: IndexMap<NodeId, Problem> = IndexMap::default();
     for (read, value) in reads {
         while let Some((_, delta)) = adds.next_if(|(invoked, _)| *invoked < read.completed.index) {

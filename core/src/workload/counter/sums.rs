@@ -97,7 +97,8 @@ mod tests {
             &[-7, 3, 3, 20, -40],
             &[4, 4, -4, 9],
         ] {
-            let (sums, expected) = (Sums::reachable(10, optional.iter().copied()), brute_force(10, optional));
+            let sums = Sums::reachable(10, optional.iter().copied());
+            let expected = brute_force(10, optional);
             for value in -200..200 {
                 assert_eq!(sums.contains(value), expected.contains(&value), "{value} of {optional:?}");
             }

@@ -17,7 +17,8 @@ pub(super) struct KeyOperations<'a> {
 impl<'a> KeyOperations<'a> {
     pub(super) fn cite(&self, finding: &Finding<'a>) -> Citation {
         let Finding { kind, indexes, operation, offset, .. } = finding;
-        let (index, message) = (indexes[0], self.log.message(indexes[0]));
+        let index = indexes[0];
+        let message = self.log.message(indexes[0]);
         let shown = operation.map_or_else(Citation::default, |operation| Citation::of(operation.invoked));
         let citation = match kind {
             LogAnomaly::Invented | LogAnomaly::G1a | LogAnomaly::G1cRealtime => {
@@ -117,7 +118,8 @@ impl<'a> KeyOperations<'a> {
 
     /// Returns an operation whose response shows the message at `index` at this offset, if possible its send.
     fn sighting(&self, index: usize, offset: i64) -> Option<&'a Entry> {
-        let (message, payload) = (self.log.message(index), self.log.payload(index));
+        let message = self.log.message(index);
+        let payload = self.log.payload(index);
         let shows = |operation: &&Entry| match (&operation.request, &operation.outcome) {
             (Request::Send { key, msg }, Outcome::Ok(Response::SendOk { offset: given })) => {
                 *given == offset && key == self.key && msg == payload

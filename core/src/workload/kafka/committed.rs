@@ -37,7 +37,8 @@ impl Commits {
 
 /// Returns a problem for each committed offset that a node returned although no client had committed it.
 pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>, run_context: &RunContext<'_>) -> Vec<Problem> {
-    let (mut commits, mut problems) = (None, Vec::new());
+    let mut commits = None;
+    let mut problems = Vec::new();
     let no_commits = Commits::default();
     for op in history {
         let Outcome::Ok(Response::ListCommittedOffsetsOk { offsets }) = &op.outcome else { continue };
@@ -45,9 +46,12 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>, run_context: &RunC
             // Computed on first use, because a run may list no committed offset.
             let commits = commits.get_or_insert_with(|| commits_by_key(history));
             let key_commits = commits.get(key.as_str()).unwrap_or(&no_commits);
-            let (before_index, is_in_log) = (op.completed.index, logs.has_offset(key, *offset));
+            let before_index = op.completed.index;
+            let is_in_log = logs.has_offset(key, *offset);
             if !key_commits.may_have_committed(*offset, before_index, is_in_log) {
-                let (node, client, time) = (op.node, op.client, format_time(op.completed.at));
+                let node = op.node;
+                let client = op.client;
+                let time = format_time(op.completed.at);
                 let hint = bug_hint(key_commits, *offset, before_index);
                 let text = format!(
                     "{node} answered {client} at {time} that offset {offset} of key {key:?} is committed, but no client had \

@@ -15,7 +15,8 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
     let index = indexes[0];
     let message = log.payload(index);
     let with_offsets = |position: usize| format_with_offsets(log, indexes[position]);
-    let (offsets, send) = (|| format_offsets(log, index), describe_send(log, index));
+    let offsets = || format_offsets(log, index);
+    let send = describe_send(log, index);
     let poll = operation.map_or(String::new(), |poll| {
         format!("{}'s poll of {} at {}", poll.client, poll.node, format_time(poll.invoked.at))
     });
@@ -63,17 +64,22 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             )
         }
         LogAnomaly::IntPollSkip => {
-            let (from, to, skipped) = (with_offsets(0), with_offsets(1), describe_skipped(log, indexes));
+            let from = with_offsets(0);
+            let to = with_offsets(1);
+            let skipped = describe_skipped(log, indexes);
             format!("{poll} shows message {from} of key {key:?} and then {to}; {skipped}")
         }
         LogAnomaly::PollSkip => {
-            let (from, to, skipped) = (with_offsets(0), with_offsets(1), describe_skipped(log, indexes));
+            let from = with_offsets(0);
+            let to = with_offsets(1);
+            let skipped = describe_skipped(log, indexes);
             format!(
                 "{poll} continues with message {to} of key {key:?}, although the last one that the client saw was {from}; {skipped}"
             )
         }
         LogAnomaly::IntNonmonotonicPoll => {
-            let (from, to) = (with_offsets(0), with_offsets(1));
+            let from = with_offsets(0);
+            let to = with_offsets(1);
             format!(
                 "{poll} shows message {from} of key {key:?} and then {to}, which comes before it in the log"
             )

@@ -97,7 +97,8 @@ impl<'a> StrictFindings<'a> {
     ) -> Vec<Problem> {
         let mut findings = self.findings.clone();
         findings.cold_sort_by_key(|finding| finding.kind);
-        let (mut problems, mut lost_writes) = (Vec::new(), IndexSet::default());
+        let mut problems = Vec::new();
+        let mut lost_writes = IndexSet::default();
         for finding in findings {
             let message = (finding.key, finding.indexes[0]);
             // `LostWrite` sorts before `Unseen`, so `lost_writes` is complete when the loop reaches the first
@@ -107,7 +108,8 @@ impl<'a> StrictFindings<'a> {
             } else if finding.kind == LogAnomaly::Unseen && lost_writes.contains(&message) {
                 continue;
             }
-            let (key, log) = (finding.key, logs.log(finding.key));
+            let key = finding.key;
+            let log = logs.log(finding.key);
             let problem = Problem::new(finding.kind.name(), describe(finding, log));
             problems.push(run_context.cite(problem, || KeyOperations { history, key, log }.cite(finding)));
         }
@@ -149,7 +151,8 @@ impl<'a> FinalPolls<'a> {
         problems: &mut Vec<Problem>,
     ) {
         for (last_poll, missing) in &self.behind {
-            let (node, (key, index)) = (last_poll.node, missing[0]);
+            let node = last_poll.node;
+            let (key, index) = missing[0];
             let example = format!("message {} of key {key:?}", logs.log(key).payload(index));
             let text = match missing.len() {
                 1 => format!("the final polls of {node} lack {example}, which other polls showed"),
@@ -167,7 +170,8 @@ impl<'a> FinalPolls<'a> {
 
 /// Judges the history of a kafka run by Maelstrom's rules and by the strict rules.
 pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<Figures> {
-    let (logs, lags) = (KeyLogs::from_history(history), lags(history));
+    let logs = KeyLogs::from_history(history);
+    let lags = lags(history);
     let all_findings = find_violations(history, &logs);
     let findings = StrictFindings::new(&all_findings, &logs, run_context);
     let final_polls = FinalPolls::new(history, &logs, run_context);

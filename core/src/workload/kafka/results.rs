@@ -138,14 +138,16 @@ impl Figures {
         history: &[Entry],
         strict: StrictKafkaFigures,
     ) -> Figures {
-        let (valid, error) =
-            (maelstrom_verdict(findings, logs, history).into(), checker_crash_reason(findings, logs));
+        let valid = maelstrom_verdict(findings, logs, history).into();
+        let error = checker_crash_reason(findings, logs);
         let is_reported = |finding: &&Finding<'_>| {
             finding.counts_in.includes_maelstrom() && finding.kind != LogAnomaly::Invented
         };
         let mut findings: Vec<&Finding<'_>> = findings.iter().filter(is_reported).collect();
         findings.cold_sort_by_key(|finding| finding.kind.name());
-        let (mut error_types, mut unseen, mut errors_by_kind) = (Vec::new(), None, IndexMap::default());
+        let mut error_types = Vec::new();
+        let mut unseen = None;
+        let mut errors_by_kind = IndexMap::default();
         for same_kind in findings.chunk_by(|a, b| a.kind == b.kind) {
             let kind = same_kind[0].kind;
             error_types.push(kind.name());
@@ -197,7 +199,8 @@ impl WorstLag {
     fn from_lags(lags: &[Lag<'_>]) -> Option<WorstLag> {
         // `max_by_key` returns the last of equal maxima, so reverse the list to get the first.
         let Lag { polled_at, client, key, lag } = *lags.iter().rev().max_by_key(|lag| lag.lag)?;
-        let (at_ns, lag_ns) = (polled_at.as_nanos(), lag.as_nanos());
+        let at_ns = polled_at.as_nanos();
+        let lag_ns = lag.as_nanos();
         Some(WorstLag { at_ns, process: client.0, key: key.to_owned(), lag_ns })
     }
 }
@@ -217,7 +220,8 @@ impl Unseen {
     /// Groups the unseen messages by key, in ascending order. `end` is the time of the last completion.
     fn new(mut findings: Vec<&Finding<'_>>, logs: &KeyLogs<'_>, end: Time) -> Unseen {
         findings.cold_sort_by_key(|finding| finding.key);
-        let (mut counts, mut messages) = (IndexMap::default(), IndexMap::default());
+        let mut counts = IndexMap::default();
+        let mut messages = IndexMap::default();
         for same_key in findings.chunk_by(|a, b| a.key == b.key) {
             let key = same_key[0].key;
             let payload = |finding: &&Finding<'_>| logs.log(key).payload(finding.indexes[0]).clone();

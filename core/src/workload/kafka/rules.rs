@@ -150,7 +150,8 @@ fn mimic_false_positive<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: 
     for (key, messages) in polled_messages(last).into_iter().flatten() {
         if !earlier_keys.contains(key) {
             for (_, message) in messages {
-                let (kind, indexes) = (LogAnomaly::Unseen, vec![logs.log(key).index_of(message)]);
+                let kind = LogAnomaly::Unseen;
+                let indexes = vec![logs.log(key).index_of(message)];
                 let counts_in = CountsIn::Maelstrom;
                 findings.push(Finding { kind, key, indexes, operation: None, offset: None, counts_in });
             }
@@ -234,7 +235,8 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
                 if let Some(previous) = client.last_sent.insert(key, index)
                     && log.distance(previous, index) < 1
                 {
-                    let (kind, indexes) = (LogAnomaly::NonmonotonicSend, vec![previous, index]);
+                    let kind = LogAnomaly::NonmonotonicSend;
+                    let indexes = vec![previous, index];
                     let counts_in = CountsIn::Both;
                     findings.push(Finding {
                         kind,

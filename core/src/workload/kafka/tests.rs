@@ -81,7 +81,8 @@ fn parse_entry(index: u64, line: &str) -> Entry {
 
 /// Parses the messages of a poll, for example "k 0:1 1:2 j 0:1".
 fn parse_messages(text: &str) -> BTreeMap<String, Entries> {
-    let (mut msgs, mut key) = (BTreeMap::new(), String::new());
+    let mut msgs = BTreeMap::new();
+    let mut key = String::new();
     for word in text.split_whitespace() {
         match word.split_once(':') {
             None => {

@@ -32,7 +32,8 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     while !candidates.is_empty() && !contradicts(&conflict, &[]) {
         // Binary search for the shortest prefix of `candidates` that breaks linearizability.
         // Its last operation is part of the conflict.
-        let (mut low, mut high) = (0, candidates.len());
+        let mut low = 0;
+        let mut high = candidates.len();
         while high - low > 1 {
             let middle = usize::midpoint(low, high);
             match contradicts(&conflict, &candidates[..middle]) {

@@ -43,7 +43,8 @@ fn describe_invention<'a>(
     failing_op: usize,
     rejected: &[&'a Entry<Request, Response>],
 ) -> (String, Option<&'a Entry<Request, Response>>) {
-    let (entry, action) = (history.entries[failing_op], history.ops[failing_op].action);
+    let entry = history.entries[failing_op];
+    let action = history.ops[failing_op].action;
     let observed = history.value(action.required_value().unwrap_or(NULL));
     let is_write_of_observed = |write: &&Entry<_, _>| {
         write.invoked < entry.completed && written_value(&write.request) == Some(observed)
@@ -74,7 +75,8 @@ fn written_value(request: &Request) -> Option<&Value> {
 /// Describes the impossible response, and the operation that directly contradicts it.
 /// If there is none, lists the whole conflict.
 fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[usize]) -> String {
-    let (ops, failing) = (&history.ops, history.ops[failing_op]);
+    let ops = &history.ops;
+    let failing = history.ops[failing_op];
     let others: Vec<usize> = conflict.iter().copied().filter(|op| *op != failing_op).collect();
     let end_of = |op: usize| history.entries[op].completed.at;
     let is_definite = |op: &usize| ops[*op].certainty == Certainty::Definite;
@@ -85,7 +87,8 @@ fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[us
     {
         let times = TimeFormat::telling_apart([end_of(last), end_of(failing_op)]);
         let response = describe_response(history, failing_op, &times.format(end_of(failing_op)));
-        let (node, time) = (history.entries[last].node, times.format(end_of(last)));
+        let node = history.entries[last].node;
+        let time = times.format(end_of(last));
         let value = history.value(value).to_short_text();
         return if ops[last].action.written_value().is_some() {
             format!("{response}, but {value} had been written at {time}")
@@ -113,7 +116,8 @@ fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[us
 /// Describes what the response to an operation says about the key.
 fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String {
     let entry = history.entries[op];
-    let (node, key) = (entry.node, history.key.to_short_text());
+    let node = entry.node;
+    let key = history.key.to_short_text();
     let text = |id| history.value(id).to_short_text();
     match history.ops[op].action {
         RegisterAction::Read(_) if is_refused_cas(entry) => {

@@ -49,7 +49,8 @@ pub(super) fn with_one_reader(mut excerpt: Excerpt, reader: usize) -> Excerpt {
 /// Updates that cross one of them become optional, and such reads are left out.
 pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
     let optional = |op: &Op, ended| Op { ended, certainty: Certainty::Indeterminate, ..*op };
-    let (mut excerpt, mut past) = (Excerpt::new(), Vec::new());
+    let mut excerpt = Excerpt::new();
+    let mut past = Vec::new();
     for (index, op) in ops.iter().enumerate().filter(|(_, op)| op.invoked < until) {
         let ended = op.ended.filter(|ended| *ended <= until);
         if op.invoked > after && ended.is_some() {

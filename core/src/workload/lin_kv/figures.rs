@@ -200,7 +200,8 @@ fn result_name(key: &Value, all_texts: &IndexSet<String>) -> String {
 }
 
 fn describe_unchecked_refusals(keys: &[&Value]) -> Option<String> {
-    let (first, count) = (keys.first()?, format_count(keys.len() as u64, "key"));
+    let first = keys.first()?;
+    let count = format_count(keys.len() as u64, "key");
     Some(format!(
         "the refused compare-and-sets of {count}, such as key {first}, because the search for an order took too long with them. The \
          other operations are linearizable. Use fewer clients or fewer faults"
@@ -234,10 +235,13 @@ fn judge_within(
         acknowledged_count: latencies.count() as u64,
         ..StrictLinKvFigures::default()
     };
-    let (mut maelstrom, mut maelstrom_failures) = (Verdict::Pass, Vec::new());
-    let (mut results, mut problems) = (IndexMap::default(), Vec::new());
+    let mut maelstrom = Verdict::Pass;
+    let mut maelstrom_failures = Vec::new();
+    let mut results = IndexMap::default();
+    let mut problems = Vec::new();
     let key_texts = keys.iter().map(|history| history.key.text().into_owned()).collect();
-    let (mut with_unchecked_refusals, mut undecided) = (Vec::new(), Vec::new());
+    let mut with_unchecked_refusals = Vec::new();
+    let mut undecided = Vec::new();
     for key_history in &keys {
         let KeyHistory { key, ops, .. } = key_history;
         strict.indeterminate_count +=

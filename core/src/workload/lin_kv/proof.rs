@@ -74,9 +74,12 @@ fn prove(
     failing_op: usize,
     conflict: &[usize],
 ) -> (LinearizabilityProof, Vec<HistoryIndex>) {
-    let (ops, order) = (&history.ops, longest_order(&history.ops));
+    let ops = &history.ops;
+    let order = longest_order(&history.ops);
     let shown = select_shown(ops, &order, failing_op, conflict);
-    let (mut steps, mut value, mut skipped) = (Vec::new(), NULL, 0);
+    let mut steps = Vec::new();
+    let mut value = NULL;
+    let mut skipped = 0;
     for op in order {
         let before = value;
         value = ops[op].action.written_value().unwrap_or(value);

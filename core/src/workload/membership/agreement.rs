@@ -66,8 +66,8 @@ pub(super) fn check(
             citation.with_nodes(peers.iter().copied())
         };
         if !missing.is_empty() {
-            let (names, pronoun) =
-                (abbreviate_nodes(&missing), if missing.len() == 1 { "that node" } else { "them" });
+            let names = abbreviate_nodes(&missing);
+            let pronoun = if missing.len() == 1 { "that node" } else { "them" };
             let text = format!("{node} does not list {names}, although it can reach {pronoun}");
             let problem = Problem::new(ProblemKind::LiveNodeMissing, text);
             missing_problems.push(run_context.cite(problem, || cite("lacks", &missing)));

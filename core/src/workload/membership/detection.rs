@@ -78,7 +78,8 @@ const OTHER_FIGURES: [Figure; 9] = [
 ];
 
 pub(super) const FIGURES: &[Figure] = &{
-    let (all_know_p50, all_know_max) = (8, 11);
+    let all_know_p50 = 8;
+    let all_know_max = 11;
     let mut delays = DELAY_FIGURES;
     delays[all_know_p50] = delays[all_know_p50].headline();
     delays[all_know_max] = delays[all_know_max].headline();
@@ -120,7 +121,8 @@ impl<'a> Detection<'a> {
     /// Measures how long observers took to notice each failure, leave and join, and counts false alarms.
     pub(super) fn new(log: &'a Log, liveness: &NodeLiveness<'_>, faults: &[FaultPeriod]) -> Detection<'a> {
         let beliefs = Beliefs::from_log(log);
-        let (read_times, needless_renewals) = (log.read_times(), beliefs.needless_renewals);
+        let read_times = log.read_times();
+        let needless_renewals = beliefs.needless_renewals;
         let mut detection = Detection { read_times, needless_renewals, ..Detection::default() };
         detection.measure_delays(&beliefs, liveness);
         for (node, changes) in &beliefs.changes {
@@ -131,7 +133,8 @@ impl<'a> Detection<'a> {
 
     /// Measures how long observers took to notice the start and the end of each absence.
     fn measure_delays(&mut self, beliefs: &Beliefs, liveness: &NodeLiveness<'_>) {
-        let (observers, read_times) = (Observers::new(beliefs, liveness), self.read_times);
+        let observers = Observers::new(beliefs, liveness);
+        let read_times = self.read_times;
         // If the log is derived from reads, a delay is measurable only if every live observer had been read
         // by `from`.
         let is_measurable_at = |node: NodeId, from: Time| {

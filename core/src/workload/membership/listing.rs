@@ -18,7 +18,8 @@ impl StepFunction {
     /// Builds the running sum of `(time, increment)` pairs, which may be in any order.
     fn from_increments(mut increments: Vec<(Time, i64)>) -> StepFunction {
         increments.sort_unstable();
-        let (mut steps, mut sum): (Vec<(Time, i64)>, i64) = (Vec::new(), 0);
+        let mut steps: Vec<(Time, i64)> = Vec::new();
+        let mut sum: i64 = 0;
         for (time, increment) in increments {
             sum += increment;
             match steps.last_mut() {
@@ -51,7 +52,8 @@ pub(super) struct Observers<'a> {
 
 impl<'a> Observers<'a> {
     pub(super) fn new(beliefs: &'a Beliefs, liveness: &'a NodeLiveness<'a>) -> Observers<'a> {
-        let (mut live, mut with_full_list) = (Vec::new(), Vec::new());
+        let mut live = Vec::new();
+        let mut with_full_list = Vec::new();
         for node in liveness.members.iter() {
             add_while_live(&mut live, 1, liveness, node, Time::ZERO..Time::MAX);
             add_while_list_began_full(&mut with_full_list, 1, beliefs, liveness, node);
@@ -64,7 +66,8 @@ impl<'a> Observers<'a> {
     /// stored as corrections to `with_full_list`, one for each time that an observer adds or removes `node`.
     pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
         let Observers { beliefs, liveness, .. } = *self;
-        let (mut self_live, mut corrections) = (Vec::new(), Vec::new());
+        let mut self_live = Vec::new();
+        let mut corrections = Vec::new();
         add_while_live(&mut self_live, 1, liveness, node, Time::ZERO..Time::MAX);
         // A node does not count as its own observer.
         add_while_list_began_full(&mut corrections, -1, beliefs, liveness, node);

@@ -111,9 +111,11 @@ impl NodeLiveness<'_> {
             !outages.is_up(node, sent_at)
                 || log.next_resume(node, sent_at) > outages.next_absence(node, sent_at)
         };
-        let (mut maybe_left, mut certainly_left) = (Vec::new(), Vec::new());
+        let mut maybe_left = Vec::new();
+        let mut certainly_left = Vec::new();
         for leave in history.iter().filter(|operation| operation.request == Request::Leave) {
-            let (node, sent_at) = (leave.node, leave.invoked.at);
+            let node = leave.node;
+            let sent_at = leave.invoked.at;
             let has_left = match leave.outcome {
                 Outcome::Ok(_) => true,
                 Outcome::Fail(_) => false,

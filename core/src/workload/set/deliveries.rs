@@ -343,7 +343,8 @@ impl PropagationLog {
     /// Returns the median and the maximum of the time that values took to reach `SHARES[share]` percent of
     /// the nodes.
     pub fn share_latency(&self, share: usize) -> ShareLatency {
-        let (times, value_count) = (self.finite_times_to(share), self.values.len());
+        let times = self.finite_times_to(share);
+        let value_count = self.values.len();
         if value_count == 0 {
             return ShareLatency { median: Metric::None, max: None };
         }

@@ -131,7 +131,8 @@ pub(super) fn judge(
     };
     let problems = problems::describe(&set, (adds, reads), &strict, &holdings, run_context);
     let log = &*log.mark_revealed_by_reads(reads);
-    let (mut latencies, mut elapsed) = (Vec::new(), Vec::new());
+    let mut latencies = Vec::new();
+    let mut elapsed = Vec::new();
     if !log.is_unknown() {
         for (value, invoked_at, acknowledged_at) in set.acknowledged(&strict) {
             latencies.push((log.time_to_all(value, acknowledged_at), log.time_to_all(value, invoked_at)));
@@ -275,7 +276,8 @@ impl Findings<'_> {
         for (index, region) in log.by_region().into_iter().enumerate() {
             rows.push((if index == 0 { "regions" } else { "" }, region));
         }
-        let (sent, acknowledged) = (set_full.attempts, set_full.acknowledged);
+        let sent = set_full.attempts;
+        let acknowledged = set_full.acknowledged;
         let mut values = format!("{sent} sent, {acknowledged} acknowledged, {} lost", strict.lost.len());
         let stale_count = set_full.stale().count();
         if stale_count > 0 {
@@ -316,7 +318,9 @@ fn describe_shares(latencies: &[ShareLatency]) -> String {
 
 fn describe_deliveries(log: &PropagationLog) -> String {
     let hops = log.last_hop().map_or("-".to_owned(), |hop| hop.to_string());
-    let (first, repaired, redundant) = (log.deliveries(), log.repaired, log.redundant);
+    let first = log.deliveries();
+    let repaired = log.repaired;
+    let redundant = log.redundant;
     let rmr = redundancy(log).as_f64();
     format!(
         "{first} first deliveries, {repaired} of them by repair; {redundant} redundant ({rmr:.2} per first delivery); maximum hops {hops}"

@@ -97,7 +97,8 @@ impl Element<'_> {
     /// Returns how long reads still missed the value after it was first acknowledged or read.
     /// Returns `None` if the value is not stable: the last read to begin does not show it.
     fn stable_latency(&self) -> Option<Span> {
-        let (known, present) = (self.known?, self.last_present?);
+        let known = self.known?;
+        let present = self.last_present?;
         match self.last_absent {
             Some(absent) if absent.index > present.index => None,
             Some(absent) => Some((absent.at + Span::from_nanos(1)).since(known.at)),
@@ -107,7 +108,8 @@ impl Element<'_> {
 
     /// Returns the report entry for a stale value, or `None` if its stable latency is 0.
     fn to_stale(&self, latency_ms: u64) -> Option<Stale> {
-        let (known, last_absent) = (self.known?, self.last_absent.filter(|_| latency_ms > 0)?);
+        let known = self.known?;
+        let last_absent = self.last_absent.filter(|_| latency_ms > 0)?;
         Some(Stale { value: self.value.clone(), latency: latency_ms, known, last_absent })
     }
 
@@ -307,7 +309,8 @@ impl<'a> SetHistory<'a> {
     ) -> SetHistory<'a> {
         let elements = IndexMap::with_capacity_and_hasher(adds.len(), Default::default());
         let small_ints = SmallIntIndex::default();
-        let (duplicated, invented) = (IndexMap::default(), IndexMap::default());
+        let duplicated = IndexMap::default();
+        let invented = IndexMap::default();
         let mut history = SetHistory { scope, reads, elements, small_ints, duplicated, invented };
         for add in adds {
             let new_element = || Element {

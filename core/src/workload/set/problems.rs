@@ -62,7 +62,8 @@ impl Holdings<'_> {
     /// Returns the problem kind for a lost value, and a clause about the nodes that lack it.
     /// `never_held_count` of them never had it.
     fn explain_loss(&self, never_held_count: usize, lacking: &[NodeId]) -> (ProblemKind, String) {
-        let (nodes, none_held_it) = (abbreviate_nodes(lacking), never_held_count == lacking.len());
+        let nodes = abbreviate_nodes(lacking);
+        let none_held_it = never_held_count == lacking.len();
         // Shrinking must preserve the kind, and may turn a run with events into one without.
         // So `Events` and `NativeReads` share a kind.
         let is_external = matches!(self, Holdings::ExternalReads(_));

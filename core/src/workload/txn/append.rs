@@ -172,7 +172,8 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         let mut reads: Vec<&KeyRead<'a, Lists>> = self.accesses.reads.iter().collect();
         reads.sort_by_key(|read| observed_list(read).len());
         for pair in reads.windows(2) {
-            let (shorter, longer) = (observed_list(pair[0]), observed_list(pair[1]));
+            let shorter = observed_list(pair[0]);
+            let longer = observed_list(pair[1]);
             if !longer.starts_with(shorter) {
                 let text = format!(
                     "key {key} was read as {shorter:?} by {}, and as {longer:?} by {}: neither is a prefix of the other",
@@ -183,7 +184,8 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
         let order_distinct_len = distinct_prefix_len(self.order);
         for read in reads {
-            let (list, reader) = (observed_list(read), &txns[read.txn]);
+            let list = observed_list(read);
+            let reader = &txns[read.txn];
             let distinct_len =
                 if self.order.starts_with(list) { order_distinct_len } else { distinct_prefix_len(list) };
             if distinct_len < list.len() {

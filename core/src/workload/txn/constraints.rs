@@ -103,7 +103,8 @@ impl<'a> Constraints<'a> {
     pub(super) fn known_graph(&self) -> Result<OrderedGraph<EdgeCause>, EdgeCycle<EdgeCause>> {
         let timelines = &self.graph.timelines;
         // Each position on a timeline is a vertex, with edges to its transaction and to the next position.
-        let (mut line_starts, mut vertex_count) = (Vec::new(), self.begin(self.txn_count()));
+        let mut line_starts = Vec::new();
+        let mut vertex_count = self.begin(self.txn_count());
         for line in &timelines.lines {
             line_starts.push(vertex_count);
             vertex_count += line.len() + 1;

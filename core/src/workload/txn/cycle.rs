@@ -167,7 +167,9 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
 
     /// Queues the successors of the state `from`: along its links, and along its timeline.
     fn visit_successors(&mut self, from: usize, length: usize) {
-        let (graph, filter, txn) = (self.graph, self.filter, self.filter.txn(from));
+        let graph = self.graph;
+        let filter = self.filter;
+        let txn = self.filter.txn(from);
         for link in graph.links[txn].iter().filter(|link| filter.allows(from, link.dependency)) {
             self.visit(from, CycleEdge::Link(*link), filter.state(link.to, Some(link.dependency)), length);
         }
@@ -215,7 +217,8 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
     /// Reconstructs the cycle by following parent pointers back from the state `last`.
     /// `None` if a transaction occurs twice.
     fn trace_cycle(&self, last: usize, closing: CycleEdge<'a>) -> Option<CycleSteps<'a>> {
-        let (mut steps, mut state) = (vec![(self.filter.txn(last), closing)], last);
+        let mut steps = vec![(self.filter.txn(last), closing)];
+        let mut state = last;
         for _ in 0..self.visits[last].length {
             let StateVisit { from, edge, .. } = self.visits[state];
             steps.push((self.filter.txn(from), edge));

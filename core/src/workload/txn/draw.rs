@@ -67,7 +67,8 @@ mod tests {
     use crate::base::rng::Key;
 
     fn draw_txns(config: &Config, count: usize) -> Vec<Vec<Step<Lists>>> {
-        let (mut keys, mut stream) = (TxnKeyPool::new(config), Key::new(1, "ops").stream());
+        let mut keys = TxnKeyPool::new(config);
+        let mut stream = Key::new(1, "ops").stream();
         (0..count).map(|_| keys.draw_txn(&mut stream)).collect()
     }
 

@@ -161,7 +161,8 @@ impl<'a> Evidence<'a> {
 
     /// Adds an anomaly of the transactions `txns`. `in_elle` says whether Elle would report it, too.
     pub(super) fn report_with(&mut self, kind: Kind, txns: &[usize], text: String, in_elle: InElle) {
-        let (txns, description) = (txns.to_vec(), vec![text]);
+        let txns = txns.to_vec();
+        let description = vec![text];
         self.anomalies.push(Anomaly { kind, txns, description, in_elle, witnesses: Vec::new(), cycle: None });
     }
 
@@ -213,7 +214,8 @@ impl<'a> Evidence<'a> {
             return self.report_with(Kind::Invented, &[read.txn], text, elle_if_invented());
         };
         let txns = [read.txn, write.txn];
-        let (writer, is_own_write) = (&history.txns[write.txn], write.txn == read.txn);
+        let writer = &history.txns[write.txn];
+        let is_own_write = write.txn == read.txn;
         if writer.status == TxnStatus::Fail {
             let text = format!("{}, which the failed transaction of {writer} wrote", describe_read());
             self.report(Kind::G1a, &txns, text);

@@ -195,7 +195,8 @@ impl<'a> Graph<'a> {
         for line in &self.timelines.lines {
             first_vertices.push(edges.len());
             for (index, txn) in line.iter().enumerate() {
-                let (state, next_vertex) = (filter.state(*txn, None), edges.len() + 1);
+                let state = filter.state(*txn, None);
+                let next_vertex = edges.len() + 1;
                 edges.push(if index + 1 < line.len() { vec![state, next_vertex] } else { vec![state] });
             }
         }
@@ -221,9 +222,13 @@ pub(super) fn component_sizes(components: &[usize]) -> Vec<usize> {
 fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
     const UNVISITED: usize = usize::MAX;
     const UNASSIGNED: usize = usize::MAX;
-    let (mut preorder, mut low_link) = (vec![UNVISITED; edges.len()], vec![0; edges.len()]);
-    let (mut component, mut component_count) = (vec![UNASSIGNED; edges.len()], 0);
-    let (mut stack, mut call_stack, mut next_preorder) = (Vec::new(), Vec::new(), 0);
+    let mut preorder = vec![UNVISITED; edges.len()];
+    let mut low_link = vec![0; edges.len()];
+    let mut component = vec![UNASSIGNED; edges.len()];
+    let mut component_count = 0;
+    let mut stack = Vec::new();
+    let mut call_stack = Vec::new();
+    let mut next_preorder = 0;
     for root in 0..edges.len() {
         if preorder[root] != UNVISITED {
             continue;

@@ -100,7 +100,8 @@ impl<'a, S: Store> History<'a, S> {
     /// Adds the writes of transaction `txn` to `keys`.
     /// Adds its reads only if the transaction was acknowledged.
     fn index_txn(&mut self, txn: usize) {
-        let (steps, status) = (self.steps[txn], self.txns[txn].status);
+        let steps = self.steps[txn];
+        let status = self.txns[txn].status;
         for (index, step) in steps.iter().enumerate() {
             let uses_key = |sibling: &Step<S>| sibling.key() == step.key();
             let writes_key = |sibling: &Step<S>| uses_key(sibling) && matches!(sibling, Step::Write { .. });

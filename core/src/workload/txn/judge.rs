@@ -147,12 +147,13 @@ fn search_orders<S: Store>(
                 continue;
             }
         };
-        let (txns, ordering) = (&history.txns[..], model::required_ordering(&[model]));
+        let txns = &history.txns[..];
+        let ordering = model::required_ordering(&[model]);
         let Evidence { links, unordered: keys, .. } = S::evidence(history, Rigour::Strict);
         let graph = Graph::new(txns, &links, ordering);
         drop(links);
-        let (constraints, mut budget) =
-            (Constraints { txns, isolation, ordering, graph, keys }, search_steps);
+        let constraints = Constraints { txns, isolation, ordering, graph, keys };
+        let mut budget = search_steps;
         match find_order(&constraints, &mut budget) {
             Ok(()) => {}
             Err(NoOrder::Impossible(members)) => {
@@ -264,7 +265,9 @@ fn problems<S: Store>(
 /// Returns the report lines about transactions, anomalies and latency, each as `(label, text)`.
 fn rows(txns: &[Transaction], violations: &[&Anomaly], latencies: &Times) -> Vec<(&'static str, String)> {
     let count = |status| txns.iter().filter(|txn| txn.status == status).count();
-    let (ok, failed, unknown) = (count(TxnStatus::Ok), count(TxnStatus::Fail), count(TxnStatus::Info));
+    let ok = count(TxnStatus::Ok);
+    let failed = count(TxnStatus::Fail);
+    let unknown = count(TxnStatus::Info);
     let total = txns.len();
     let outcomes =
         format!("{total} requested: {ok} acknowledged, {failed} failed, {unknown} with unknown outcome");

@@ -299,7 +299,8 @@ pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
 pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
     let is_violated = |model: &Model| kinds.iter().any(|kind| model.forbids(*kind));
     let violated: Vec<Model> = ALL.into_iter().filter(is_violated).collect();
-    let (mut weakest, mut stronger) = (Vec::new(), Vec::new());
+    let mut weakest = Vec::new();
+    let mut stronger = Vec::new();
     for model in &violated {
         let has_weaker = violated.iter().any(|weaker| weaker != model && model.is_at_least(*weaker));
         let names = if has_weaker { &mut stronger } else { &mut weakest };
@@ -363,7 +364,8 @@ mod tests {
         check(&[Serializable], &[&serializable]);
         let shapes = ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"];
         let cycle_names = |ordering: &str| shapes.map(|name| format!("{name}-{ordering}"));
-        let (process, realtime) = (cycle_names("process").join(" "), cycle_names("realtime").join(" "));
+        let process = cycle_names("process").join(" ");
+        let realtime = cycle_names("realtime").join(" ");
         check(&[StrongSessionSerializable], &[&serializable, &process]);
         check(&[StrictSerializable], &[&serializable, &process, &realtime]);
         check(&[Linearizable, Sequential, Causal, Pram], &[]);

@@ -86,7 +86,9 @@ impl<C: Copy> OrderedGraph<C> {
         let Some(target) = edges.first().map(|edge| edge.to) else { return Ok(Vec::new()) };
         self.search_id += 1;
         // Breadth-first search, backwards. A vertex in front of the target cannot be reached from it.
-        let (mut ancestors, mut expanded, mut edges) = (Vec::new(), 0, edges);
+        let mut ancestors = Vec::new();
+        let mut expanded = 0;
+        let mut edges = edges;
         loop {
             self.steps += 1 + edges.len() as u64;
             for edge in edges {
@@ -108,7 +110,8 @@ impl<C: Copy> OrderedGraph<C> {
     /// Follows the edges of the current search from `first` back to its source.
     /// The edge that was probed comes first in the result.
     fn trace_cycle(&self, first: Edge<C>) -> EdgeCycle<C> {
-        let (mut cycle, mut vertex) = (vec![first], first.to);
+        let mut cycle = vec![first];
+        let mut vertex = first.to;
         while vertex != first.from {
             let (_, edge) = self.visits[vertex].expect("the search has visited each vertex of its path");
             cycle.push(edge);
@@ -138,7 +141,8 @@ impl<C: Copy> OrderedGraph<C> {
 
     /// Labels the `count` vertices after `anchor`, and as many more as it takes to leave room between them.
     fn relabel_after(&mut self, anchor: usize, mut count: u64) {
-        let (head, base) = (self.incoming.len(), self.label(anchor));
+        let head = self.incoming.len();
+        let base = self.label(anchor);
         let mut end = self.places[anchor].next;
         for _ in 0..count {
             end = self.places[end].next;

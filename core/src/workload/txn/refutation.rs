@@ -76,7 +76,8 @@ pub(super) fn explain(constraints: Constraints<'_>, write_verb: &str) -> Anomaly
 
 /// Removes transactions as long as the rest fit into no order: first halves, at last single ones.
 fn reduce(mut constraints: Constraints<'_>) -> Constraints<'_> {
-    let (mut budget, mut length) = (EXPLANATION_STEPS, constraints.txn_count());
+    let mut budget = EXPLANATION_STEPS;
+    let mut length = constraints.txn_count();
     while length > 1 {
         length = length.div_ceil(2);
         let mut start = 0;
@@ -95,7 +96,8 @@ fn reduce(mut constraints: Constraints<'_>) -> Constraints<'_> {
 /// Derives the order of all pairs of versions, until a cycle appears.
 /// Returns `None` if that takes too many steps.
 fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
-    let (mut lemmas, mut open) = (Vec::new(), Vec::new());
+    let mut lemmas = Vec::new();
+    let mut open = Vec::new();
     let mut graph = match constraints.known_graph() {
         Ok(graph) => graph,
         Err(cycle) => return Some(Refutation { lemmas, cycle }),
@@ -156,7 +158,8 @@ impl Refutation {
     fn describe_lemmas(&self, constraints: &Constraints<'_>, write_verb: &str) -> (CycleKind, Vec<String>) {
         let name = |txn: usize| format!("T{}", txn + 1);
         let reason = |steps: &[CycleStep<'_>], index: usize| {
-            let ((from, edge), (to, _)) = (&steps[index], &steps[(index + 1) % steps.len()]);
+            let (from, edge) = &steps[index];
+            let (to, _) = &steps[(index + 1) % steps.len()];
             describe_edge(
                 constraints.txns,
                 edge,
@@ -166,11 +169,14 @@ impl Refutation {
             )
         };
         let last_steps = steps_of(constraints, &self.lemmas, None, &self.cycle);
-        let (mut kind, mut lines) = (kind_of(constraints, &last_steps), Vec::new());
+        let mut kind = kind_of(constraints, &last_steps);
+        let mut lines = Vec::new();
         for id in self.used_lemmas() {
             let Lemma { pair, otherwise } = &self.lemmas[id];
-            let ((older, newer), key) = (constraints.versions(*pair), constraints.keys[pair.key].key);
-            let (first, second) = (name(older.writer), name(newer.writer));
+            let (older, newer) = constraints.versions(*pair);
+            let key = constraints.keys[pair.key].key;
+            let first = name(older.writer);
+            let second = name(newer.writer);
             let claim = format!(
                 "{first} {write_verb} {} to key {key} before {second} {write_verb} {}",
                 older.value, newer.value
@@ -194,7 +200,8 @@ impl Refutation {
 
     /// Returns the lemmas that the cycle needs, directly or through other lemmas.
     fn used_lemmas(&self) -> BTreeSet<usize> {
-        let (mut used, mut cycles) = (BTreeSet::new(), vec![&self.cycle]);
+        let mut used = BTreeSet::new();
+        let mut cycles = vec![&self.cycle];
         while let Some(cycle) = cycles.pop() {
             for edge in cycle {
                 if let EdgeCause::Pair(id, _) = edge.cause
@@ -225,7 +232,8 @@ fn steps_of<'a>(
             EdgeCause::Link(index) => steps.push((txn, CycleEdge::Link(constraints.graph.links[txn][index]))),
             EdgeCause::Pair(id, dependency) => {
                 let pair = lemmas.get(id).map(|lemma| lemma.pair).or(tried).expect("each edge has its pair");
-                let ((older, newer), key) = (constraints.versions(pair), constraints.keys[pair.key].key);
+                let (older, newer) = constraints.versions(pair);
+                let key = constraints.keys[pair.key].key;
                 let link =
                     TxnLink::new((txn, newer.writer), dependency, key, (Some(older.value), newer.value));
                 steps.push((txn, CycleEdge::Link(link)));

@@ -85,7 +85,8 @@ fn check_internal_consistency<'a>(history: &History<'a, Registers>, evidence: &m
                 // Elle does not check a read that follows a read of null.
                 let in_elle = if expected.is_none() { InElle::Missed } else { InElle::Reported };
                 let display = |value: Option<&Value>| value.map_or("null".to_owned(), Value::to_string);
-                let (actual, expected) = (display(seen.as_ref()), display(expected));
+                let actual = display(seen.as_ref());
+                let expected = display(expected);
                 let reader = &history.txns[txn];
                 let text = format!(
                     "{reader} read key {key} as {actual}, but its own earlier step left {expected} there"
@@ -238,15 +239,20 @@ impl<'a> RegisterVersions<'a, '_> {
             let verb = if self.writer(version) == Some(txn) { "wrote" } else { "read" };
             format!("{}, {verb} {version}", self.txns[txn])
         };
-        let (mut versions, mut proofs, mut txns) = (Vec::new(), Vec::new(), IndexSet::default());
+        let mut versions = Vec::new();
+        let mut proofs = Vec::new();
+        let mut txns = IndexSet::default();
         for OrderedPair { older, newer, proof, .. } in pairs {
-            let (earlier, later) = (proof.earlier_txn, proof.later_txn);
+            let earlier = proof.earlier_txn;
+            let later = proof.later_txn;
             versions.push(older.to_string());
             proofs.push(format!("{}, before {}", describe_use(earlier, older), describe_use(later, newer)));
             txns.insert(earlier);
             txns.insert(later);
         }
-        let (key, path, proofs) = (self.key, versions.join(" to "), proofs.join("; "));
+        let key = self.key;
+        let path = versions.join(" to ");
+        let proofs = proofs.join("; ");
         let text =
             format!("key {key} went from {path} and back, but each value was written only once: {proofs}");
         evidence.report(Kind::CyclicVersions, &txns.iter().copied().collect::<Vec<usize>>(), text);
@@ -291,14 +297,16 @@ impl<'a> RegisterVersions<'a, '_> {
         // A chain that returns to one of its own versions is a cycle.
         let mut acyclic: IndexSet<&Value> = IndexSet::default();
         for start in predecessors.keys() {
-            let (mut path, mut current) = (IndexSet::<&Value>::default(), *start);
+            let mut path = IndexSet::<&Value>::default();
+            let mut current = *start;
             while !acyclic.contains(current) && path.insert(current) {
                 let Some((before, _)) = predecessors.get(current) else { break };
                 current = before;
             }
             let has_predecessor = predecessors.contains_key(current);
             if has_predecessor && let Some(cycle_start) = path.get_index_of(current) {
-                let (mut txns, mut versions) = (Vec::new(), Vec::new());
+                let mut txns = Vec::new();
+                let mut versions = Vec::new();
                 for version in &path[cycle_start..] {
                     txns.push(predecessors[*version].1);
                     versions.push(version.to_string());

@@ -139,7 +139,8 @@ fn examples<S: Store>(
             let mut txns = Vec::new();
             for txn in &anomaly.txns {
                 let Transaction { client, node, invoked, .. } = history.txns[*txn];
-                let (at_ns, value) = (invoked.at.as_nanos(), history.steps[*txn].to_vec());
+                let at_ns = invoked.at.as_nanos();
+                let value = history.steps[*txn].to_vec();
                 txns.push(TxnExample { index: invoked.index, client, node, at_ns, value });
             }
             examples.push(AnomalyExample { txns, description: anomaly.description.clone() });

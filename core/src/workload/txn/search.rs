@@ -86,7 +86,8 @@ impl<'c, 'a> Search<'c, 'a> {
                 }
             }
         }
-        let (queue, is_queued) = (VecDeque::new(), vec![false; constraints.keys.len()]);
+        let queue = VecDeque::new();
+        let is_queued = vec![false; constraints.keys.len()];
         Search { constraints, graph, budget, choices: Vec::new(), keys_by_txn, queue, is_queued }
     }
 
@@ -185,7 +186,8 @@ impl<'c, 'a> Search<'c, 'a> {
         // Choices are kept until the end. Their price in steps limits the memory of a search.
         const STEPS_PER_CHOICE: u64 = 100;
         self.graph.steps += STEPS_PER_CHOICE;
-        let (id, guesses) = (self.choices.len(), basis.guesses.clone());
+        let id = self.choices.len();
+        let guesses = basis.guesses.clone();
         self.choices.push(Choice { pair, basis, dependents: Vec::new(), is_undone: false });
         for guess in guesses {
             self.choices[guess].dependents.push(id);
@@ -217,7 +219,8 @@ impl<'c, 'a> Search<'c, 'a> {
     /// Returns the transactions of `basis`, and of all choices that led to it.
     fn txns_behind(&self, basis: &Basis) -> Vec<usize> {
         let mut txns: BTreeSet<usize> = basis.txns.iter().copied().collect();
-        let (mut pending, mut visited) = (basis.choices.clone(), BTreeSet::new());
+        let mut pending = basis.choices.clone();
+        let mut visited = BTreeSet::new();
         while let Some(id) = pending.pop() {
             if visited.insert(id) {
                 let Choice { pair, basis, .. } = &self.choices[id];

@@ -72,10 +72,13 @@ async fn join(me: &str, nodes: &[Value], packets: Packets) -> anyhow::Result<Chi
 
 async fn serve(mut lines: mpsc::UnboundedReceiver<String>) -> anyhow::Result<()> {
     let (packets, inbox) = mpsc::unbounded_channel();
-    let (mut inbox, mut cluster) = (Some(inbox), None::<ChitchatHandle>);
+    let mut inbox = Some(inbox);
+    let mut cluster = None::<ChitchatHandle>;
     while let Some(line) = lines.recv().await {
         let line: Value = serde_json::from_str(&line)?;
-        let (src, me, body) = (line["src"].as_str().unwrap_or(""), line["dest"].as_str().unwrap_or(""), &line["body"]);
+        let src = line["src"].as_str().unwrap_or("");
+        let me = line["dest"].as_str().unwrap_or("");
+        let body = &line["body"];
         let mut response = match (body["type"].as_str().unwrap_or(""), &cluster) {
             ("init", _) => {
                 let nodes = body["node_ids"].as_array().map_or(&[][..], |nodes| nodes);

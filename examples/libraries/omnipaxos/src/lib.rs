@@ -55,7 +55,8 @@ impl Node for PaxosNode {
     const DURABILITY: Durability = Durability::OnSync;
 
     fn start(_: &Config, Opaque(disk): Opaque<Disk>, ctx: &mut Context<'_, Self>) -> Self {
-        let (pid, disk) = (to_pid(ctx.me()), SharedDisk::new(disk));
+        let pid = to_pid(ctx.me());
+        let disk = SharedDisk::new(disk);
         let nodes = ctx.nodes().iter().map(to_pid).collect();
         let cluster = ClusterConfig { configuration_id: 1, nodes, ..Default::default() };
         let server = ServerConfig {

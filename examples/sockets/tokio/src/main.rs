@@ -21,10 +21,12 @@ async fn serve() -> Result<()> {
     let socket = Arc::new(UdpSocket::bind(("0.0.0.0", PORT)).await?);
     tokio::spawn(receive_pushes(socket.clone()));
     tokio::spawn(answer_pulls(TcpListener::bind(("0.0.0.0", PORT)).await?));
-    let (mut lines, mut peers) = (BufReader::new(stdin()).lines(), Vec::<String>::new());
+    let mut lines = BufReader::new(stdin()).lines();
+    let mut peers = Vec::<String>::new();
     while let Some(line) = lines.next_line().await? {
         let request: Value = serde_json::from_str(&line)?;
-        let (me, body) = (&request["dest"], &request["body"]);
+        let me = &request["dest"];
+        let body = &request["body"];
         let kind = body["type"].as_str().unwrap_or_default();
         let mut response = json!({ "type": format!("{kind}_ok"), "in_reply_to": body["msg_id"] });
         match kind {

@@ -79,7 +79,8 @@ impl DiskCall<'_, '_> {
     /// Reopens the descriptors of a thread's process whose files have got a copy.
     /// Returns whether there were any.
     pub(in crate::files) fn reopen_copied_files(&mut self) -> bool {
-        let (count, pid) = (self.disk().count_held_copies(), self.caller.pid);
+        let count = self.disk().count_held_copies();
+        let pid = self.caller.pid;
         if count == 0 || self.mount.checked_copies.insert(pid, count) == Some(count) {
             return false;
         }

@@ -133,7 +133,8 @@ impl DiskCall<'_, '_> {
         let Some(file) = self.find_open_file(fd)?.filter(|file| file.real.is_file()) else {
             return Ok(Some(Action::Continue));
         };
-        let (descriptor, direct) = (self.to_descriptor(fd, &file), libc::O_DIRECT as u64);
+        let descriptor = self.to_descriptor(fd, &file);
+        let direct = libc::O_DIRECT as u64;
         let set = &mut self.mount.open_files.direct;
         _ = if flags & direct == 0 { set.swap_remove(&descriptor) } else { set.insert(descriptor) };
         Ok(Some(

@@ -109,7 +109,8 @@ impl DiskCall<'_, '_> {
     /// # Errors
     /// The error that the program gets. The kernel never sees a path that the resolver cannot follow.
     pub(super) fn find_target(&mut self, argument: CallPath, text: &[u8]) -> Result<Target, Errno> {
-        let (thread, pid) = (self.caller.tracee.0, self.caller.pid);
+        let thread = self.caller.tracee.0;
+        let pid = self.caller.pid;
         let start = &descriptor_link(thread, argument.folder);
         let CallPath { follows_link, follows_link_before_slash, .. } = argument;
         let lookup = Lookup {
@@ -269,7 +270,8 @@ impl DiskCall<'_, '_> {
         let place = &mut targets[usize::from(usage == PathCall::Rename)].place;
         let Found::Stub(stub) = place.found else { return None };
         let original = self.disk().original_of(stub)?;
-        let (flags, exclusive) = (usage.open_flags(), O_CREAT | libc::O_EXCL);
+        let flags = usage.open_flags();
+        let exclusive = O_CREAT | libc::O_EXCL;
         let is_device = || fs::metadata(&original).is_ok_and(|real| !real.is_file());
         let needs_copy = match usage {
             PathCall::Create(_) | PathCall::Space(_) | PathCall::OpenHow(_) | PathCall::ChangeRoot => {
@@ -327,7 +329,8 @@ impl DiskCall<'_, '_> {
     ) -> Result<(), Errno> {
         let target = &targets[if usage == PathCall::Link { 1 } else { 0 }];
         let flags = usage.open_flags();
-        let (path, is_new) = (&target.place.real, target.place.found == Found::Nothing);
+        let path = &target.place.real;
+        let is_new = target.place.found == Found::Nothing;
         // Devices, pipes and files without a name keep nothing.
         let is_stored = || target.metadata().is_ok_and(|real| real.is_file() && real.nlink() > 0);
         let changed = match usage {
@@ -480,24 +483,25 @@ impl DiskCall<'_, '_> {
     /// Handles a call that changes the size, the times or other attributes of a file.
     /// The last two are durable at once.
     fn change_file(&mut self, usage: PathCall, targets: &[Target]) -> Handled {
-        let (before, times) = (
-            targets[0].metadata(),
-            if let PathCall::SetTimes(times) = usage {
-                read_new_times(times, self.caller.memory())
-            } else {
-                None
-            },
-        );
+        let before = targets[0].metadata();
+        let times = if let PathCall::SetTimes(times) = usage {
+            read_new_times(times, self.caller.memory())
+        } else {
+            None
+        };
         if let Err(action) = self.caller.execute_with(self.caller.call, &list_replacements(targets)) {
             return Ok(Some(action));
         }
-        let (before, mut disk) = (before?, self.disk());
-        let (file, now) = (disk.inode(before.ino()), disk.now);
+        let before = before?;
+        let mut disk = self.disk();
+        let file = disk.inode(before.ino());
+        let now = disk.now;
         disk.mark_changed(file);
         if let PathCall::Truncate(size) = usage {
             disk.change_size(file, &targets[0].place.real, SizeChange { from: before.len(), to: size });
         } else if let Some([accessed, modified]) = times {
-            let (after, times) = (targets[0].metadata()?, disk.times_mut(file));
+            let after = targets[0].metadata()?;
+            let times = disk.times_mut(file);
             let apply = |new_time, old_nanos, seconds: i64, nanos: i64| match new_time {
                 NewTime::Now => now,
                 NewTime::Given => seconds
@@ -514,7 +518,8 @@ impl DiskCall<'_, '_> {
     }
 
     fn change_names(&mut self, usage: PathCall, targets: &[Target]) -> Handled {
-        let (first, last) = (&targets[0], &targets[targets.len() - 1]);
+        let first = &targets[0];
+        let last = &targets[targets.len() - 1];
         if !first.place.is_on_disk || !last.place.is_on_disk {
             return Ok(Some(fail(libc::EXDEV)));
         }

@@ -59,7 +59,8 @@ impl DiskCall<'_, '_> {
             )?,
         }
         let real = target.real_text();
-        let (real, address) = (to_path(&real), to_address(to_path(&real)));
+        let real = to_path(&real);
+        let address = to_address(real);
         if !target.place.is_redirected || address.is_some() {
             return Ok(address.filter(|_| target.place.is_redirected));
         }
@@ -77,11 +78,13 @@ impl DiskCall<'_, '_> {
         if target.place.has_slash {
             return Err(fail(libc::ENOENT));
         }
-        let (real, is_on_disk) = (target.place.real.clone(), target.place.is_on_disk);
+        let real = target.place.real.clone();
+        let is_on_disk = target.place.is_on_disk;
         let needs_alias = target.place.is_redirected && is_on_disk && to_address(&real).is_none();
         let alias =
             needs_alias.then(|| self.prepare_alias(&real)).transpose().map_err(to_errno).map_err(fail)?;
-        let (mut call, mut replacements) = (self.caller.call, Vec::new());
+        let mut call = self.caller.call;
+        let mut replacements = Vec::new();
         if target.place.is_redirected {
             let address = to_address(alias.as_ref().unwrap_or(&real)).ok_or(fail(libc::ENAMETOOLONG))?;
             call.arguments[2] = address.len() as u64;

@@ -48,7 +48,8 @@ impl DiskCall<'_, '_> {
     }
 
     pub(in crate::files) fn handle_write(&mut self, transfer: Transfer) -> Handled {
-        let (fd, call_flags) = (transfer.fd, transfer.file_flags.unwrap_or(0));
+        let fd = transfer.fd;
+        let call_flags = transfer.file_flags.unwrap_or(0);
         let Some((file, cursor)) = self.find_writable_file(fd)? else { return Ok(None) };
         let message = Message::read_or_empty(transfer, self.caller.memory());
         let start = match transfer.offset {
@@ -194,7 +195,8 @@ impl DiskCall<'_, '_> {
         use libc::{FALLOC_FL_KEEP_SIZE as KEEP_SIZE, FALLOC_FL_ZERO_RANGE as ZERO_RANGE};
         let Some((file, _)) = self.find_writable_file(fd)? else { return Ok(None) };
         let Some(bytes) = to_range(start, length) else { return Ok(None) };
-        let (size, keeps_size) = (file.real.len(), mode & KEEP_SIZE != 0);
+        let size = file.real.len();
+        let keeps_size = mode & KEEP_SIZE != 0;
         let is_aligned = (start | length).is_multiple_of(BLOCK);
         let mut disk = self.disk();
         let is_done = match (mode & !KEEP_SIZE, keeps_size) {
@@ -283,10 +285,15 @@ impl DiskCall<'_, '_> {
             else {
                 return None;
             };
-            let (hex, (start, end)) = (|text| u64::from_str_radix(text, 16).ok(), range.split_once('-')?);
-            let (start, end, offset) = (hex(start)?, hex(end)?, hex(offset)?);
-            let (from, to) = (address.max(start), address.saturating_add(length).min(end));
-            let (mut disk, path) = (self.disk(), PathBuf::from(path.trim_start()));
+            let hex = |text| u64::from_str_radix(text, 16).ok();
+            let (start, end) = range.split_once('-')?;
+            let start = hex(start)?;
+            let end = hex(end)?;
+            let offset = hex(offset)?;
+            let from = address.max(start);
+            let to = address.saturating_add(length).min(end);
+            let mut disk = self.disk();
+            let path = PathBuf::from(path.trim_start());
             if from >= to || !permissions.ends_with('s') || !path.starts_with(disk.root()) {
                 return None;
             }

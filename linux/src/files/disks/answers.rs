@@ -30,7 +30,8 @@ impl Disk {
         } else {
             (self.count_names(inode, real), real.len())
         };
-        let (sectors, minor) = (size.div_ceil(PAGE) * (PAGE / 512), u64::from(self.node.0) % 256);
+        let sectors = size.div_ceil(PAGE) * (PAGE / 512);
+        let minor = u64::from(self.node.0) % 256;
         let [mode, user, group] = [real.mode(), real.uid(), real.gid()].map(u64::from);
         let times = *self.times_mut(inode);
         let [accessed, modified, changed] = [times.accessed, times.modified, times.changed]
@@ -96,7 +97,8 @@ impl Disk {
         }
         let unrevealed = self.reveal_all_but_files(folder)?;
         let mut entries = vec![(0, ".".into()), (1, "..".into())];
-        let (listed, mut names) = (self.list_real_paths_in(folder), sorted_names(folder)?);
+        let listed = self.list_real_paths_in(folder);
+        let mut names = sorted_names(folder)?;
         names.retain(|name| !listed.contains_key(name));
         names.extend(unrevealed.keys().cloned());
         names.extend(listed.keys().filter(|name| listed[*name].symlink_metadata().is_ok()).cloned());
@@ -116,7 +118,8 @@ impl Disk {
         entries.retain(|(place, _)| *place >= position);
         let mut records = Vec::new();
         for (index, (place, name)) in entries.iter().enumerate() {
-            let (start, length) = (records.len(), (HEADER_BYTES + name.len() + 1).next_multiple_of(8));
+            let start = records.len();
+            let length = (HEADER_BYTES + name.len() + 1).next_multiple_of(8);
             if start + length > capacity {
                 return Ok((start > 0).then_some((records, *place)));
             }

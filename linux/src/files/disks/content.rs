@@ -89,7 +89,8 @@ impl Content {
 
     /// Forgets all that is not durable.
     pub(super) fn restart(&mut self) {
-        let (size, durable) = (self.durable.size, std::mem::take(&mut self.durable));
+        let size = self.durable.size;
+        let durable = std::mem::take(&mut self.durable);
         let [extents, preallocated] = [&mut self.extents, &mut self.preallocated].map(|pages| {
             pages.remove(&(size.div_ceil(PAGE)..u64::MAX));
             std::mem::take(pages)
@@ -126,7 +127,8 @@ impl Content {
     /// Returns the size that reaches the journal ahead of its data, if these bytes are appended to a block
     /// that has been written.
     pub(super) fn find_size_ahead(&self, bytes: &Range<u64>, old_size: u64) -> Option<u64> {
-        let (last, end) = (old_size / PAGE, bytes.end.min(old_size.next_multiple_of(PAGE)));
+        let last = old_size / PAGE;
+        let end = bytes.end.min(old_size.next_multiple_of(PAGE));
         (end > old_size && bytes.start < end && self.written.contains(last)).then_some(end)
     }
 
@@ -146,8 +148,8 @@ impl Content {
     /// Records that these bytes have become a hole or, if they have no upper bound, that the file now ends at
     /// the first.
     pub(super) fn free(&mut self, bytes: &Range<u64>, step: u64) -> Update {
-        let (pages, old) =
-            (to_whole_pages(bytes), (self.size, self.written.count(), self.preallocated.count()));
+        let pages = to_whole_pages(bytes);
+        let old = (self.size, self.written.count(), self.preallocated.count());
         if bytes.end == u64::MAX {
             self.size = bytes.start;
         }
@@ -196,8 +198,8 @@ impl Content {
     /// Adds the dirty pages with these bytes to their versions.
     /// Returns the update that a write of them makes.
     pub(super) fn read_dirty_pages(&mut self, file: &File, bytes: &Range<u64>) -> io::Result<Update> {
-        let (size, mut update) =
-            (file.metadata()?.len(), Update { min_size: self.size, ..Update::default() });
+        let size = file.metadata()?.len();
+        let mut update = Update { min_size: self.size, ..Update::default() };
         for (&number, &step) in self.dirty.range(to_pages(bytes)).filter(|(number, _)| **number * PAGE < size)
         {
             let version =

@@ -111,7 +111,8 @@ fn copy_entry(source: &Path, real: &Metadata, target: &Path) -> io::Result<()> {
 /// Copies a regular file with its owner and permissions. Pages of zeros become holes.
 pub(super) fn copy_file(source: &Path, target: &Path) -> io::Result<()> {
     let source = File::open(source)?;
-    let (real, copy) = (source.metadata()?, File::create_new(target)?);
+    let real = source.metadata()?;
+    let copy = File::create_new(target)?;
     visit_pages(&source, &to_pages(&WHOLE_FILE), |number, page| {
         if *page == ZEROS {
             Ok(())

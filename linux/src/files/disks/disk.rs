@@ -363,7 +363,8 @@ pub(super) fn sorted_names(folder: &Path) -> io::Result<Vec<OsString>> {
 /// Returns a folder and all that is in it, parents first.
 /// Leaves out the content of folders that cannot be read.
 pub(super) fn walk(folder: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
-    let (mut found, mut pending) = (Vec::new(), vec![folder.to_owned()]);
+    let mut found = Vec::new();
+    let mut pending = vec![folder.to_owned()];
     while let Some(path) = pending.pop() {
         let real = fs::symlink_metadata(&path)?;
         if real.is_dir() && real.mode() & 0o500 == 0o500 {

@@ -78,7 +78,8 @@ mod tests {
     #[test]
     fn extents_agree_with_a_set_of_pages() {
         let stream = &mut Key::new(0, "extents").stream();
-        let (mut extents, mut set) = (Extents::default(), BTreeSet::new());
+        let mut extents = Extents::default();
+        let mut set = BTreeSet::new();
         for _ in 0..2_000 {
             let start = stream.below(50);
             let pages = start..start + stream.below(8);

@@ -112,7 +112,8 @@ pub(super) fn visit_pages(
     pages: &Range<u64>,
     mut visit: impl FnMut(u64, &Page) -> io::Result<()>,
 ) -> io::Result<()> {
-    let (mut number, end) = (pages.start, pages.end.min(file.metadata()?.len().div_ceil(PAGE)));
+    let mut number = pages.start;
+    let end = pages.end.min(file.metadata()?.len().div_ceil(PAGE));
     let mut buffer = vec![0; (end.saturating_sub(number) * PAGE).min(CHUNK) as usize];
     while number < end {
         number = match seek(file, SeekFrom::Data(number * PAGE)) {

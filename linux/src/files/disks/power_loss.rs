@@ -29,7 +29,8 @@ impl Disk {
     /// Like `lose_power`, for the state with this number from 1 on: first the longest prefixes of the
     /// journal, and then random states.
     pub(super) fn lose_power_in_state(&mut self, number: u32) -> io::Result<Option<String>> {
-        let (number, length) = (u64::from(number), self.journal.change_count() as u64);
+        let number = u64::from(number);
+        let length = self.journal.change_count() as u64;
         if number > length.min(MAX_PREFIX_STATES) {
             return self.lose_power(Some(&mut Key::new(number, "state").stream()));
         }
@@ -56,10 +57,12 @@ impl Disk {
         }
         let model = stream.as_deref_mut().map_or(self.model, |stream| self.commit_random_changes(stream));
         let lost_changes = self.take_changes();
-        let (mut losses, range_synced) = (Vec::new(), std::mem::take(&mut self.range_synced));
+        let mut losses = Vec::new();
+        let range_synced = std::mem::take(&mut self.range_synced);
         for (file, bytes) in self.lose_writes(&lost_changes, model, stream)? {
             if let Some(path) = paths.get(&file).filter(|path| !is_volatile(path)) {
-                let (count, plural) = (format_thousands(bytes), if bytes == 1 { "" } else { "s" });
+                let count = format_thousands(bytes);
+                let plural = if bytes == 1 { "" } else { "s" };
                 let remark = if range_synced.contains(&file) { RANGE_SYNC_REMARK } else { "" };
                 losses.push(format!("{count} unsynced byte{plural} of {path}{remark}"));
                 self.unread_losses.insert(path.clone());
@@ -128,8 +131,8 @@ impl Disk {
                 changed.entry(*file).or_default().push((change.step, update));
             }
         }
-        let (first_step, mut losses) =
-            (lost_changes.first().map_or(u64::MAX, |change| change.step), Vec::new());
+        let first_step = lost_changes.first().map_or(u64::MAX, |change| change.step);
+        let mut losses = Vec::new();
         for (file, updates) in changed {
             if let Some(stream) = stream.as_deref_mut() {
                 self.prepare_write(file, &WHOLE_FILE)?;

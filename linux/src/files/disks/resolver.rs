@@ -128,7 +128,8 @@ impl Disk {
         walk.walk(lookup.text, Position::Last)?;
         let Resolved { real, is_on_disk, found, has_slash, .. } = &walk.place;
         if !is_on_disk && *found == Found::Folder && walk.has_private_form(real) {
-            let (folder, has_slash) = (real.clone(), *has_slash);
+            let folder = real.clone();
+            let has_slash = *has_slash;
             walk.walk_in_lower_layer(&folder, Position::Last)?;
             walk.place.has_slash = has_slash;
         }
@@ -244,7 +245,8 @@ impl Walk<'_> {
     }
 
     fn move_to(&mut self, folder: PathBuf) {
-        let (is_on_disk, is_redirected) = (folder.starts_with(self.disk.root()), self.place.is_redirected);
+        let is_on_disk = folder.starts_with(self.disk.root());
+        let is_redirected = self.place.is_redirected;
         self.is_private |= is_on_disk;
         self.place = Resolved { real: folder, is_on_disk, is_redirected, ..Resolved::default() };
     }
@@ -402,7 +404,8 @@ impl Walk<'_> {
     }
 
     fn step_in_proc(&mut self, name: &OsStr, position: Position) -> Result<(), Errno> {
-        let (Lookup { thread, pid, ids, .. }, folder) = (self.lookup, &self.place.real);
+        let Lookup { thread, pid, ids, .. } = self.lookup;
+        let folder = &self.place.real;
         let is_top = folder.as_os_str() == "/proc";
         let real_name = match name.to_str() {
             Some("self") if is_top && self.is_followed(position) => Some(pid.to_string()),

@@ -65,7 +65,8 @@ impl Content {
     /// Makes the real file hold what is durable.
     /// Returns the number of bytes that are lost, without zeros that only fill up the file.
     pub(super) fn restore(&mut self, file: &File) -> io::Result<u64> {
-        let (durable, written_size) = (&self.durable, file.metadata()?.len());
+        let durable = &self.durable;
+        let written_size = file.metadata()?.len();
         let mut numbers = BTreeSet::from_iter(durable.list_pages());
         visit_pages(file, &to_pages(&WHOLE_FILE), |number, page| {
             _ = if page == durable.page(number) { numbers.remove(&number) } else { numbers.insert(number) };
@@ -73,7 +74,9 @@ impl Content {
         })?;
         let mut lost_bytes = 0;
         for number in numbers {
-            let (offset, old, new) = (number * PAGE, durable.page(number), read_page(file, number)?);
+            let offset = number * PAGE;
+            let old = durable.page(number);
+            let new = read_page(file, number)?;
             if *old == *new {
                 continue;
             }

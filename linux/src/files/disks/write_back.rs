@@ -41,7 +41,8 @@ impl Disk {
             return Ok(false);
         }
         self.keep_versions(file, bytes)?;
-        let (step, now) = (self.journal.next_step(), self.now);
+        let step = self.journal.next_step();
+        let now = self.now;
         let times = self.times_mut(file);
         (times.modified, times.changed) = (now, now);
         let growth = self.change_content(file, |content| {
@@ -139,7 +140,8 @@ impl Disk {
         self.mark_modified(file);
         let step = self.journal.next_step();
         let update = self.change_opened(file, |content, opened| {
-            let (size, mut pages) = (opened.metadata()?.len() - from + to, Vec::new());
+            let size = opened.metadata()?.len() - from + to;
+            let mut pages = Vec::new();
             visit_pages(opened, &to_pages(&(from..u64::MAX)), |number, page| {
                 pages.extend((*page != ZEROS).then(|| (number * PAGE - from + to, share(page))));
                 Ok(())
@@ -188,7 +190,8 @@ impl Disk {
     /// Their blocks and the size join the journal at once, and their data when it is written.
     pub(crate) fn start_write(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
         let Some(write) = self.prepare_write(file, bytes)? else { return Ok(()) };
-        let (step, min_size) = (self.journal.next_step(), write.min_size);
+        let step = self.journal.next_step();
+        let min_size = write.min_size;
         self.change_content(file, |content| {
             content.mark_clean(&write, step);
             content.in_flight.extend(write.pages);

@@ -129,7 +129,8 @@ impl Files {
     /// Follows the changes of a file or folder from now on, and returns its record.
     pub(crate) fn watch(&mut self, path: &Path, metadata: &Metadata, origin: Origin) -> &mut FileRecord {
         self.read_changes();
-        let (file, now) = (FileId::of(metadata), Some(self.now));
+        let file = FileId::of(metadata);
+        let now = Some(self.now);
         if origin == Origin::Created {
             let inode = Some(FIRST_INODE + self.created_count);
             self.created_count += 1;

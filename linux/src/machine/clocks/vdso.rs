@@ -187,7 +187,8 @@ mod tests {
     /// Returns a page with a library of `loaded_size` bytes, whose functions have these names and sizes and
     /// follow each other.
     fn library(functions: &[(&str, usize)], loaded_size: usize) -> ElfImage {
-        let (dynamic, symbols) = (176, 224);
+        let dynamic = 176;
+        let symbols = 224;
         let strings = symbols + 24 * functions.len();
         // The identification of ELF, and the place, size and number of the program headers.
         let mut words =
@@ -195,7 +196,8 @@ mod tests {
         // PT_LOAD, PT_DYNAMIC, DT_STRTAB and DT_SYMTAB.
         words.extend([(64, 1), (104, loaded_size), (120, 2), (128, dynamic), (152, symbols - dynamic)]);
         words.extend([(dynamic, 5), (dynamic + 8, strings), (dynamic + 16, 6), (dynamic + 24, symbols)]);
-        let (mut names, mut address) = ("\0".to_owned(), TEXT);
+        let mut names = "\0".to_owned();
+        let mut address = TEXT;
         for (index, (name, size)) in functions.iter().enumerate() {
             let symbol = symbols + 24 * index;
             words.extend([(symbol, names.len()), (symbol + 8, address), (symbol + 16, *size)]);
@@ -214,7 +216,8 @@ mod tests {
     #[test]
     fn patches_stay_inside_functions_as_short_as_those_of_linux_5_4() {
         let functions = [("__vdso_time", 16), (CLOCK_GETTIME, 5), ("__vdso_clock_getres", 40)];
-        let (before, mut after) = (library(&functions, 2_048), library(&functions, 2_048));
+        let before = library(&functions, 2_048);
+        let mut after = library(&functions, 2_048);
         assert!(patch(&mut after, 0).unwrap() >= 2_048);
         let changed: Vec<usize> = (0..2_048).filter(|index| before.0[*index] != after.0[*index]).collect();
         assert_eq!(changed, (TEXT..TEXT + 5).chain(TEXT + 16..TEXT + 21).collect::<Vec<_>>());

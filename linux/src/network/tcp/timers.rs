@@ -151,7 +151,8 @@ mod tests {
 
     /// Returns the seconds after which a connection gives up whose peer is silent.
     fn seconds_until_timeout(awaited: Awaited, timeouts: Timeouts) -> Option<u64> {
-        let (mut timers, mut now) = (Timers::default(), 0);
+        let mut timers = Timers::default();
+        let mut now = 0;
         while timers.expire(awaited, &timeouts, now) != Some(Expiry::GiveUp) {
             now = timers.arm(awaited, &timeouts, now)?;
         }
@@ -176,8 +177,8 @@ mod tests {
 
     #[test]
     fn a_pause_counts_as_one_timeout() {
-        let (mut timers, timeouts) =
-            (Timers::default(), Timeouts { unacknowledged: Some(NANOS_PER_SECOND), ..PLAIN });
+        let mut timers = Timers::default();
+        let timeouts = Timeouts { unacknowledged: Some(NANOS_PER_SECOND), ..PLAIN };
         timers.arm(Awaited::Ack, &timeouts, 0);
         assert_eq!(timers.expire(Awaited::Ack, &timeouts, 60 * NANOS_PER_SECOND), Some(Expiry::Retransmit));
     }

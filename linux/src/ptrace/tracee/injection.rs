@@ -37,7 +37,8 @@ impl Injection {
 
     /// Executes a call, and returns its result or its error.
     pub(crate) fn call(&mut self, call: &Syscall) -> io::Result<i64> {
-        let (rax, rip) = (call.number.cast_unsigned(), self.instruction);
+        let rax = call.number.cast_unsigned();
+        let rip = self.instruction;
         let mut registers = user_regs_struct { rax, rip, orig_rax: u64::MAX, ..self.restored };
         call.write_arguments(&mut registers);
         // The thread may have to leave another system call first.
@@ -47,7 +48,8 @@ impl Injection {
     /// Like [`call`](Injection::call), for a thread at the entry of another call.
     /// Replacing that call takes one stop instead of four.
     pub(super) fn call_instead(&mut self, call: &Syscall) -> io::Result<i64> {
-        let (rax, orig_rax) = ((-i64::from(libc::ENOSYS)).cast_unsigned(), call.number.cast_unsigned());
+        let rax = (-i64::from(libc::ENOSYS)).cast_unsigned();
+        let orig_rax = call.number.cast_unsigned();
         let mut registers = user_regs_struct { rax, orig_rax, ..self.restored };
         call.write_arguments(&mut registers);
         self.run_until_return(registers)

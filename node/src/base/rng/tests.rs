@@ -75,7 +75,8 @@ fn distributions_have_their_means_and_medians() {
 #[test]
 fn occurrence_counts_reset_at_each_instant() {
     let mut counter = OccurrenceCounter::default();
-    let (now, later) = (Time::from_nanos(5), Time::from_nanos(6));
+    let now = Time::from_nanos(5);
+    let later = Time::from_nanos(6);
     for count in 0..1_000 {
         assert_eq!(counter.count_and_record(now, (1, 2)), count);
         assert_eq!(counter.count_and_record(now, (count, 7)), 0);

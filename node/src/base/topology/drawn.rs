@@ -93,7 +93,8 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
     let mut edges = edges.split_off(if degree >= 2 { count } else { 0 });
     for _ in 0..SWAPS_PER_LINK * edges.len() {
         let [first, second] = [(); 2].map(|()| stream.below(edges.len() as u64) as usize);
-        let ([a, b], [mut c, mut d]) = (edges[first], edges[second]);
+        let [a, b] = edges[first];
+        let [mut c, mut d] = edges[second];
         if stream.below(2) == 1 {
             (c, d) = (d, c);
         }
@@ -114,7 +115,8 @@ mod tests {
 
     /// Returns whether there is a path between any two nodes.
     fn is_connected(links: &[Vec<NodeId>]) -> bool {
-        let (mut reached, mut stack) = (BTreeSet::from([NodeId(0)]), vec![NodeId(0)]);
+        let mut reached = BTreeSet::from([NodeId(0)]);
+        let mut stack = vec![NodeId(0)];
         while let Some(node) = stack.pop() {
             stack.extend(links[node.index()].iter().filter(|peer| reached.insert(**peer)));
         }

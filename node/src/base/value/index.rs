@@ -56,7 +56,8 @@ impl Index {
         let start = self.prev.len();
         let Index { heads, sums, .. } = self;
         self.prev.extend((start as u32..).zip(&self.hashes[start..]).map(|(pos, hash)| {
-            let (chain, group) = (*hash as usize & (heads.len() - 1), *hash as usize & (sums.len() - 1));
+            let chain = *hash as usize & (heads.len() - 1);
+            let group = *hash as usize & (sums.len() - 1);
             sums[group] = sums[group].wrapping_add(*hash);
             std::mem::replace(&mut heads[chain], pos)
         }));
@@ -277,7 +278,8 @@ mod tests {
             modulus in prop_oneof![Just(1_u64), Just(8), Just(64), Just(4_096), 1_u64..70],
             mut buckets in prop::collection::vec(0_u64..70, 0..9),
         ) {
-            let (mut index, mut values) = (Index::default(), Vec::<Value>::new());
+            let mut index = Index::default();
+            let mut values = Vec::<Value>::new();
             for step in steps {
                 let len = values.len() as i64;
                 values.extend((len..len + step).map(Value::from));

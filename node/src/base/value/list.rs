@@ -313,7 +313,8 @@ mod tests {
 
     #[test]
     fn copies_of_a_growing_list_share_full_blocks() {
-        let (mut blocks, plain) = (Blocks::default(), Vec::from_iter((0..140).map(Value::from)));
+        let mut blocks = Blocks::default();
+        let plain = Vec::from_iter((0..140).map(Value::from));
         plain[..130].iter().for_each(|value| blocks.push(value.clone()));
         let first = blocks.to_list();
         plain[130..].iter().for_each(|value| blocks.push(value.clone()));

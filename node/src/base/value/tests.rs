@@ -37,7 +37,8 @@ fn values_are_equal_when_every_library_reads_the_same() {
         (r#""é""#, r#""\u00e9""#),
         (r#"{"a":1,"b":2}"#, r#"{"b":2,"a":1}"#),
     ] {
-        let (a, b) = (value(a), value(b));
+        let a = value(a);
+        let b = value(b);
         assert!(a == b && a.cmp(&b).is_eq() && stable_hash(&a) == stable_hash(&b), "{a} {b}");
         assert!(!a.is_confusable_with(&b), "{a} {b}");
         assert_eq!([&a, &b].into_iter().cloned().collect::<ValueSet>().len(), 1);

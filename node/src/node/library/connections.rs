@@ -213,7 +213,8 @@ impl<M: Clone> Connections<M> {
         ctx: &mut Context<'_, N>,
         timer: N::Timer,
     ) -> Vec<NodeId> {
-        let (now, tick) = (ctx.now(), Span::from_nanos((self.timeout.as_nanos() / TICKS_PER_TIMEOUT).max(1)));
+        let now = ctx.now();
+        let tick = Span::from_nanos((self.timeout.as_nanos() / TICKS_PER_TIMEOUT).max(1));
         let keep_alive_interval = Span::from_nanos(tick.as_nanos() * TICKS_PER_KEEP_ALIVE);
         ctx.set_timer(timer, tick);
         let has_expired = |since: Time| now.since(since) > self.timeout;
@@ -225,7 +226,8 @@ impl<M: Clone> Connections<M> {
         let broken: Vec<NodeId> = broken.map(|(peer, _)| *peer).collect();
         broken.iter().for_each(|peer| self.close(ctx, *peer));
         for (peer, connection) in &mut self.peers {
-            let (ends, first_seq) = (connection.ends(), connection.acked);
+            let ends = connection.ends();
+            let first_seq = connection.acked;
             for (number, outgoing) in (first_seq..).zip(&mut connection.unacked) {
                 if now.since(outgoing.last_sent) >= tick {
                     (outgoing.last_sent, connection.sent_at) = (now, now);

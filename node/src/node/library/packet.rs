@@ -160,7 +160,9 @@ mod tests {
     #[test]
     fn values_are_known_only_if_the_node_names_them() {
         let packet = || Packet::new([7]);
-        let (unknown, none, some) = (packet(), packet().with_values([]), packet().with_values([7.into()]));
+        let unknown = packet();
+        let none = packet().with_values([]);
+        let some = packet().with_values([7.into()]);
         assert!([&unknown, &none, &some].map(has_unreadable_parts) == [true, false, false]);
         assert!([&unknown, &none, &some].map(|packet| mentions(packet, &7.into())) == [false, false, true]);
     }

@@ -75,7 +75,8 @@ mod tests {
     #[test]
     fn timer_ids_are_unique() {
         let mut timers = TimerMap::new();
-        let (probe, join) = (timers.insert("probe"), timers.insert("join"));
+        let probe = timers.insert("probe");
+        let join = timers.insert("join");
         assert_eq!(timers.remove(probe), "probe");
         assert!(timers.insert("probe") > join, "a number would be used twice");
         assert_eq!(timers.take(|timer| *timer == "join"), Some(join));

@@ -286,7 +286,8 @@ impl Listing {
         let mut pairs = self.parts.iter().zip(&other.parts);
         let (ours, theirs) =
             pairs.find(|(ours, theirs)| ours.to_compared(check) != theirs.to_compared(check))?;
-        let (our_text, their_text) = (ours.to_compared(check), theirs.to_compared(check));
+        let our_text = ours.to_compared(check);
+        let their_text = theirs.to_compared(check);
         let equal_count = our_text.chars().zip(their_text.chars()).take_while(|(a, b)| a == b).count();
         let skipped = equal_count.saturating_sub(CONTEXT_CHARS);
         let quote = |text: &str| match to_one_line(&String::from_iter(text.chars().skip(skipped))) {
@@ -295,7 +296,8 @@ impl Listing {
             rest => format!("`{}`", shorten(&rest)),
         };
 
-        let (first, second) = (self.server?, other.server?);
+        let first = self.server?;
+        let second = other.server?;
         let key = ours.key.as_ref().map(|key| format!(" for the key {key}")).unwrap_or_default();
         let text = format!(
             "the replicas differ: `{}`{key} has {} on {first}, but {} on {second}",

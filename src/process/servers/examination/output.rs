@@ -36,7 +36,8 @@ pub(super) struct Findings {
 }
 
 pub(super) fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usize) -> Findings {
-    let (mut cited, mut others) = (Vec::new(), Vec::new());
+    let mut cited = Vec::new();
+    let mut others = Vec::new();
     // With a demand, stdout is data, and does not say why the command has failed.
     let stdout = if matches!(check.demand, Demand::Nothing) { &end.stdout[..] } else { &[] };
     for line in stdout.iter().map(|line| decode_log_line(line)) {

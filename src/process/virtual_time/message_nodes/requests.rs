@@ -81,7 +81,8 @@ impl MessageNodes {
 
     /// Handles a message to a client, from a node or from a service that answers on behalf of the node.
     pub(super) fn handle_reply(&mut self, client: ClientId, body: &str, ctx: &mut NodeContext<'_>) {
-        let (judge, in_reply_to) = (self.run.judge, in_reply_to(body));
+        let judge = self.run.judge;
+        let in_reply_to = in_reply_to(body);
         let (operation, latency) = match self.open_requests.match_reply(client, in_reply_to) {
             Ok(SentRequest { kind: RequestKind::Operation(operation), sent_at }) => {
                 (operation, ctx.host_time().since(sent_at))

@@ -33,7 +33,8 @@ fn answers_init(system: &System) -> bool {
     else {
         return false;
     };
-    let (mut now, mut input) = (Time::ZERO, StepInput::Line(INIT));
+    let mut now = Time::ZERO;
+    let mut input = StepInput::Line(INIT);
     for _ in 0..MAX_STEPS {
         disks.iter().for_each(|disks| disks.end_syncs_of(NodeId(0)));
         match process.step(ClockReading::correct(now), input) {

@@ -49,7 +49,8 @@ impl ChildExits {
                 Some(signal) => format!("was ended by signal {signal}"),
                 None => format!("exited with status {}", exit.status.code().unwrap_or_default()),
             };
-            let (name, time) = (printable(&exit.name), format_time(context.at.unwrap_or_default()));
+            let name = printable(&exit.name);
+            let time = format_time(context.at.unwrap_or_default());
             let text = format!("a child of {} ({name}) {end} at {time}", context.node);
             if index == 0 && lacks_reason {
                 let text = format!("{text}, and no value from a client was acknowledged");

@@ -112,8 +112,8 @@ impl ForkServerState {
         self.request_count += 1;
         self.retired_templates.retain(ForkTemplate::has_forks);
         let Incarnation { node, restart_count, seed, start_date, .. } = incarnation;
-        let (shared_key, seed_key) =
-            ((node, restart_count, None, start_date), (node, restart_count, Some(seed), start_date));
+        let shared_key = (node, restart_count, None, start_date);
+        let seed_key = (node, restart_count, Some(seed), start_date);
         // A template starts more slowly than a plain process, and many tests of servers need only one long
         // run.
         if self.invocation.launch == Launch::WithSockets && self.requested_starts.insert(shared_key) {

@@ -101,8 +101,8 @@ impl TracedMachines {
         hung_at: Option<Time>,
         now: Time,
     ) -> (Vec<Wait>, Vec<NodeId>) {
-        let (waiters, node_time) =
-            (self.processes[&node].tracer.list_waiters(), run.read_clocks(node, now).monotonic);
+        let waiters = self.processes[&node].tracer.list_waiters();
+        let node_time = run.read_clocks(node, now).monotonic;
         let find_start = |waiter: &Waiter| {
             let lasted = node_time.as_nanos().saturating_sub(waiter.since?);
             Some(Time::from_nanos(now.as_nanos().saturating_sub(lasted)))

@@ -96,7 +96,8 @@ impl TracedMachines {
     /// # Errors
     /// Words that follow the name of the command, if it cannot be started or breaks a limit.
     fn run_own_shell(&self, run: &RunState, inspection: &mut Inspection, start: Time) -> Result<(), String> {
-        let (node, script) = (inspection.node, inspection.to_script());
+        let node = inspection.node;
+        let script = inspection.to_script();
         let invocation = Invocation {
             program: Program::supervised(SHELL.into(), Vec::new()),
             ..Invocation::of_node(run.system)
@@ -114,7 +115,8 @@ impl TracedMachines {
             sink: None,
         });
         shell.boot(run.read_clocks(node, start)).map_err(describe)?;
-        let (mut input, mut now) = (StepInput::Script(&script), start);
+        let mut input = StepInput::Script(&script);
+        let mut now = start;
         let cancellation = Cancellation::new();
         while inspection.end.is_none() && now < start + MAX_COMMAND_TIME && cancellation.check().is_none() {
             let mut output = shell

@@ -133,7 +133,8 @@ impl TracedMachines {
         input: StepInput<'_>,
         ctx: &mut NodeContext<'_>,
     ) -> Option<Result<TracedOutput, ProcessFailure>> {
-        let (me, now) = (ctx.me(), ctx.host_time());
+        let me = ctx.me();
+        let now = ctx.host_time();
         self.begin_inspection(run, me, now);
         let traced = self.processes.get_mut(&me)?;
         if let Some(processor) = run.begin_step(&mut traced.process, input, ctx) {
@@ -175,7 +176,8 @@ impl TracedMachines {
 
     /// The second half of a step that has succeeded: keeps what the tracer has noticed, and returns the rest.
     pub(crate) fn end_step(&mut self, mut output: TracedOutput, ctx: &mut NodeContext<'_>) -> StepOutput {
-        let (node, at) = (ctx.me(), Some(ctx.host_time()));
+        let node = ctx.me();
+        let at = Some(ctx.host_time());
         let log = &mut self.processes[&node].process.stderr_log;
         for exit in std::mem::take(&mut output.child_exits) {
             self.child_exits.add(exit, || ProgramError { node, at, stderr: log.lines_of_step() });
@@ -239,7 +241,8 @@ impl TracedMachines {
 impl Machines for TracedMachines {
     fn start(&mut self, run: &mut RunState, ctx: &NodeContext<'_>) -> Result<(), StartError> {
         self.inspect_alone_before(run, ctx.host_time());
-        let (me, log) = (ctx.me(), run.stderr_destination(ctx));
+        let me = ctx.me();
+        let log = run.stderr_destination(ctx);
         if run.boot_time.is_some() && log.now > Time::ZERO {
             self.faults.excuses.note_restart(me, log.now);
         }

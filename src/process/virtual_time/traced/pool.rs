@@ -99,7 +99,8 @@ impl Launcher for TracedPool {
         setup: Setup<ExternalNode>,
         scenario: &Scenario,
     ) -> BegunRun {
-        let (system, machines) = (run.system, TracedMachines::new(self, &run, &setup, scenario));
+        let system = run.system;
+        let machines = TracedMachines::new(self, &run, &setup, scenario);
         let disks = machines.disks.clone().map(|disks| Arc::new(disks) as _);
         let with_hardware = |state| SharedRunState { has_sockets: system.has_sockets, disks, ..state };
         match &system.software {

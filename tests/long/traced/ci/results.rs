@@ -101,8 +101,8 @@ fn names_and_logs_stay_text() {
 fn seeds_with_the_same_problem_share_an_annotation() {
     let workspace = Workspace::new();
     let test = format!("{SOME_FAIL} --seeds 0..20 --json");
-    let (plain, annotated) =
-        (run(&workspace, &test), workspace.shell(&format!("GITHUB_ACTIONS=true $RUMORMILL {test}")));
+    let plain = run(&workspace, &test);
+    let annotated = workspace.shell(&format!("GITHUB_ACTIONS=true $RUMORMILL {test}"));
     assert_eq!((plain.stdout, plain.stderr.as_str()), (annotated.stdout, ""));
     assert!(annotated.stderr.starts_with("::error title=value lost · seed "), "{}", annotated.stderr);
     assert_eq!(annotated.stderr.lines().count(), 1);

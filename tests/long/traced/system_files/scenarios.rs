@@ -7,14 +7,16 @@ use super::{CLIENTS, IDLE, SET, assert_says, read_saved, run, system};
 
 #[test]
 fn commands_that_name_their_nodes_ignore_the_file() {
-    let (with_file, without) = (Workspace::with("rumormill.toml", "not even TOML"), Workspace::new());
+    let with_file = Workspace::with("rumormill.toml", "not even TOML");
+    let without = Workspace::new();
     for command in [
         "run quickstart",
         "test -w echo --time-limit 1",
         "test -w echo -p echo --time-limit 1",
         "regress quickstart --neighbours 0",
     ] {
-        let (output, expected) = (run(&with_file, command), run(&without, command));
+        let output = run(&with_file, command);
+        let expected = run(&without, command);
         assert_eq!((output.code, &output.stdout), (0, &expected.stdout), "{output:?}");
     }
     assert_says(&run(&with_file, "test -w echo --time-limit 1"), 0, &["rumormill.toml is not used"]);
@@ -67,7 +69,8 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
     );
     let Some(workspace) = system(&format!("{db}{rest}")) else { return };
     let failure = run(&workspace, "test --nemesis kill-all --rate 2 --json");
-    let (report, file) = (failure.json(), failure.json()["saved"][0].as_str().unwrap().to_owned());
+    let report = failure.json();
+    let file = failure.json()["saved"][0].as_str().unwrap().to_owned();
     assert_eq!(run(&workspace, &format!("run {file} --json")).json()["digest"], report["digest"]);
     let shrunk = run(&workspace, &format!("shrink {file} --out small.json"));
     assert_eq!(read_saved(&workspace, &shrunk)["faults"][0]["fault"], json!({ "kill": ["db"] }));

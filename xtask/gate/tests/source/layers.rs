@@ -53,7 +53,8 @@ fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
 fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
     for mention in &library.mentions {
-        let (file, path) = (&mention.file, mention.path.join("::"));
+        let file = &mention.file;
+        let path = mention.path.join("::");
         let targets = library.resolve(&mention.module, &mention.path);
         if targets.is_empty() {
             lines.insert(format!("{file}: cannot resolve {path}"));
@@ -66,7 +67,8 @@ fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<Strin
             else {
                 continue;
             };
-            let (own, theirs) = (part_of(parts, own), part_of(parts, theirs));
+            let own = part_of(parts, own);
+            let theirs = part_of(parts, theirs);
             if theirs.layer >= own.layer && theirs != own {
                 lines.insert(format!(
                     "{file} (layer {}) uses {path} of {other} (layer {})",
@@ -145,7 +147,8 @@ fn every_form_of_import_is_seen() {
 fn the_simulator_and_the_layers_below_it_use_no_files_sockets_or_environment() {
     let parts = parts_below("## Layers");
     for mention in &LIBRARY.mentions {
-        let (file, path) = (within_package(&mention.file), &mention.path);
+        let file = within_package(&mention.file);
+        let path = &mention.path;
         let is_ambient =
             path[0] == "std" && path.get(1).is_some_and(|it| ["fs", "net", "env"].contains(&it.as_str()));
         let is_real_host = ["node/stdio", "node/data_folder", "linux/"].iter().any(|it| file.starts_with(it));
@@ -169,7 +172,8 @@ fn the_two_packages_have_no_module_name_twice() {
         }
         names
     };
-    let (core, outer) = (modules_of("rumormill_core::"), modules_of("rumormill::"));
+    let core = modules_of("rumormill_core::");
+    let outer = modules_of("rumormill::");
     assert!(core.contains("sim") && outer.contains("cli"), "{core:?} {outer:?}");
     assert!(core.is_disjoint(&outer), "{:?}", core.intersection(&outer).collect::<Vec<_>>());
 }

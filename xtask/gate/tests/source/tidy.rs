@@ -59,7 +59,8 @@ pub(crate) fn before_tests(text: &str) -> &str {
 #[test]
 fn the_simulator_does_not_use_json_or_protocols() {
     for (file, text) in library().into_iter().filter(|(file, _)| !is_tests(file)) {
-        let (file, text) = (module_path(&file), before_tests(&text));
+        let file = module_path(&file);
+        let text = before_tests(&text);
         let interface = ["", "/context", "/effect", "/error", "/host", "/input"];
         if file.starts_with("sim") || interface.iter().any(|name| file == format!("node{name}.rs")) {
             assert!(!text.contains("serde_json") && !text.contains("crate::protocol"), "{file}");

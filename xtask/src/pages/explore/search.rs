@@ -30,7 +30,8 @@ pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds, scal
     let scenario = base(protocol, &scenario(protocol, text));
     let most = bounds.most;
     let explorer = Explorer::new(protocol, &scenario, bounds);
-    let (made, mut found) = (Cell::new(0), ExploreResults::default());
+    let made = Cell::new(0);
+    let mut found = ExploreResults::default();
     let goes_on = || made.replace(made.get() + 1) < scale.choose(MOST_RUNS, 3);
     for deviations in 0..=most {
         for part in 0..PARTS {

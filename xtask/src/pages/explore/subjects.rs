@@ -36,7 +36,8 @@ impl Subject {
 
 /// Returns the unchanged protocols.
 pub(crate) fn whole() -> Vec<Subject> {
-    let (element, delta) = (r#"{ "type": "add", "element": 1 }"#, r#"{ "type": "add", "delta": 1 }"#);
+    let element = r#"{ "type": "add", "element": 1 }"#;
+    let delta = r#"{ "type": "add", "delta": 1 }"#;
     vec![
         subject("gossip", of::<Gossip>(), r#""gossip": {}"#, "broadcast", VALUE),
         subject("flood", of::<Flood>(), r#""flood": {}"#, "broadcast", VALUE),

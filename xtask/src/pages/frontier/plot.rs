@@ -55,7 +55,8 @@ fn axes(drawing: &mut Drawing, top: u32) {
 /// The corners below which the challenges are met, and the best that others reported.
 fn challenges(drawing: &mut Drawing, top: u32) {
     for challenge in &CHALLENGES {
-        let (right, above) = (x(challenge.median), y(challenge.msgs_per_op));
+        let right = x(challenge.median);
+        let above = y(challenge.msgs_per_op);
         drawing.paths(top, HEIGHT, &[("divide", &format!("M{LEFT} {above}H{right}V{HEIGHT}"))]);
         drawing.text(right - 40, top + HEIGHT - 5, Anchor::End, "bad", challenge.name);
         let others = challenge.others.iter().map(|others| format!("M{LEFT} {}H{right}", y(*others)));
@@ -79,14 +80,17 @@ fn family(
     nodes: u32,
     family: Family,
 ) -> Option<(u32, u32, String)> {
-    let (mut path, mut dots) = (String::new(), String::new());
+    let mut path = String::new();
+    let mut dots = String::new();
     let points = points(records, nodes, family);
     for (place, point) in points.iter().enumerate() {
-        let (x, y) = (x(point.median_ms.mean), y(point.msgs_per_op.mean));
+        let x = x(point.median_ms.mean);
+        let y = y(point.msgs_per_op.mean);
         _ = write!(path, "{}{x} {y}", if place == 0 { 'M' } else { 'L' });
         _ = write!(dots, "M{x} {y}h0");
     }
-    let (line, dot) = (class(family), format!("{} dots", class(family)));
+    let line = class(family);
+    let dot = format!("{} dots", class(family));
     drawing.paths(top, HEIGHT, &[(line, &path), (&dot, &dots)]);
     let last = points.last()?;
     // A line that leaves its end to the right has its name above it.

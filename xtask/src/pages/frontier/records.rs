@@ -82,7 +82,8 @@ impl Experiment {
     /// Returns the first columns of its line, which identify it.
     fn key(self) -> String {
         let Experiment { size: Size { nodes, seeds }, profile, network, row } = self;
-        let (profile, network) = (profile_name(profile), network.name());
+        let profile = profile_name(profile);
+        let network = network.name();
         format!("{nodes},{seeds},{profile},{network},{},{},", row.family.title(), row.setting())
     }
 }

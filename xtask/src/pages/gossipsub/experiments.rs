@@ -181,7 +181,8 @@ pub fn simulate(scenario: &Value, values: &Values, seeds: u64) -> Vec<Run> {
     let mut scenario = scenario.clone();
     let node_count = scenario["nodes"].as_u64().expect("the scenario has nodes");
     let operation = |value: u64| {
-        let (time, node) = (format!("{}s", 20 + value * interval_secs), format!("n{}", value % node_count));
+        let time = format!("{}s", 20 + value * interval_secs);
+        let node = format!("n{}", value % node_count);
         json!({ "at": time, "node": node, "request": { "type": "broadcast", "message": value } })
     };
     scenario["name"] = "gossipsub".into();
@@ -193,7 +194,8 @@ pub fn simulate(scenario: &Value, values: &Values, seeds: u64) -> Vec<Run> {
     let scenario =
         read(protocol, "the experiment", &scenario.to_string()).unwrap_or_else(|error| panic!("{error}"));
     let run = |seed| {
-        let (mut scenario, mut counts) = (scenario.clone(), Counts::default());
+        let mut scenario = scenario.clone();
+        let mut counts = Counts::default();
         scenario.seed = seed;
         let summary = protocol.run(&scenario, None, Some(&mut counts));
         assert!(count == 0 || summary.verdict == Verdict::Pass, "seed {seed}: {:?}", summary.problems);
@@ -220,7 +222,8 @@ pub fn simsub(seeds: u64) -> Vec<Comparison> {
         });
         simulate(&scenario, &Values { count: 10, interval_secs: 1, size: None }, seeds)
     };
-    let (plain, flooding) = (run(false, 0.0), run(true, 0.25));
+    let plain = run(false, 0.0);
+    let flooding = run(true, 0.25);
     let versions = [
         ("1.0", &plain, [6_280.0, 7_212.0, 44.0], &[(100.0, 15.8), (200.0, 88.7), (300.0, 100.0)][..]),
         ("1.1", &flooding, [6_738.0, 9_516.0, 30.0], &[(100.0, 53.2), (200.0, 100.0)]),
@@ -351,8 +354,8 @@ pub fn whiteblock(seeds: u64) -> Vec<Comparison> {
     let mut comparisons =
         vec![compare("100 ms, 6 dialled: last hop, median", 4.0, 0.0, &run(6, "100ms"), median_last_hop)];
     for (peers, published) in [(2, 1_296.0), (6, 834.0), (12, 620.0)] {
-        let (figure, runs) =
-            (format!("400 ms, {peers} dialled: last delivery, mean, ms"), run(peers, "400ms"));
+        let figure = format!("400 ms, {peers} dialled: last delivery, mean, ms");
+        let runs = run(peers, "400ms");
         comparisons.push(compare(&figure, published, 15.0, &runs, |run| mean(&run.counts.last_delays(0))));
         if peers == 2 {
             let slowest = |run: &Run| run.figure("time_to_all_max");

@@ -14,7 +14,8 @@ pub fn after_failures(nodes: u32, percent: u32, wait: u32, seed: u64) -> String 
     let (victims, live) = all.split_at((nodes * percent / 100) as usize);
     let mut operations = String::new();
     for (value, node) in (0_u32..20).zip(live.iter().cycle()) {
-        let (at, comma) = (1_000 * (FAILURE + wait) + 100 * value, if value == 0 { "" } else { ", " });
+        let at = 1_000 * (FAILURE + wait) + 100 * value;
+        let comma = if value == 0 { "" } else { ", " };
         _ = write!(
             operations,
             r#"{comma}{{ "at": "{at}ms", "node": "{node}", "request": {{ "type": "broadcast", "message": {value} }} }}"#

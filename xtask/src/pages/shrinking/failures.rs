@@ -116,7 +116,9 @@ pub(super) fn in_python() -> Vec<Failure> {
 
 /// Returns the mistake with this number, in the storm of its test, but with requests for 10 s.
 fn liar<N: Liar>(lie: u8, mistake: &str) -> Failure {
-    let (workload, load, storm) = (N::Workload::NAME, N::LOAD, N::STORM.replace("2999ms", "9999ms"));
+    let workload = N::Workload::NAME;
+    let load = N::LOAD;
+    let storm = N::STORM.replace("2999ms", "9999ms");
     let text = format!(
         r#"{{ "name": "liar", "protocol": {{ "liar": {{ "lie": {lie} }} }},
               "workload": {{ "{workload}": {{ "time_limit": "10s", {load} }} }}, {storm} }}"#

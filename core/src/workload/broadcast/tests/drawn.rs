@@ -37,7 +37,8 @@ fn intervals_are_uniform_from_0_to_twice_their_mean() {
     let mut quarters = [0; 4];
     intervals.iter().for_each(|nanos| quarters[(nanos / 5_000_000) as usize] += 1);
     assert!(quarters.iter().all(|count| (2_350..2_650).contains(count)), "{quarters:?}");
-    let (min, max) = (*intervals.iter().min().unwrap(), *intervals.iter().max().unwrap());
+    let min = *intervals.iter().min().unwrap();
+    let max = *intervals.iter().max().unwrap();
     assert!(min < 20_000 && (19_980_000..20_000_000).contains(&max), "{min} to {max}");
 }
 
@@ -64,7 +65,8 @@ fn no_request_is_sent_at_or_after_the_time_limit() {
 
 #[test]
 fn a_shorter_time_limit_cuts_the_same_load_short() {
-    let (long, short) = (load(), draw(&config(100.0, Span::from_secs(10)), 1));
+    let long = load();
+    let short = draw(&config(100.0, Span::from_secs(10)), 1);
     assert_eq!(long[..short.len()], short);
     assert_eq!(Broadcast::time_limit(&config(100.0, Span::from_secs(10))), Span::from_secs(10));
 }

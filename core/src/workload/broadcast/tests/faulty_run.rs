@@ -38,9 +38,11 @@ fn judge_faulty_run() -> Judged<Figures> {
                 30.000000000s read n0 ok 30s [1 3 4 10 11 12 13] final
                 30.000000001s read n1 ok 31s [1 4 11 12 13] final
                 30.000000002s read n2 ok 31s [1 3 10 11 12 13] final";
-    let (members, story) = (Members::all(4), story(text));
+    let members = Members::all(4);
+    let story = story(text);
     let mut log = collect_events(&members, &story);
-    let (late, value) = (Time::ZERO + Span::from_millis(90), Value::from(4));
+    let late = Time::ZERO + Span::from_millis(90);
+    let value = Value::from(4);
     log.see(late, NodeId(3), &Event::Repaired { value: value.clone() });
     (0..3).for_each(|_| log.see(late, NodeId(3), &Event::Redundant { value: value.clone() }));
     Broadcast::judge(&history(&story), &log, &story.run_context(&members))

@@ -96,10 +96,14 @@ fn a_rejected_add_has_no_effect() {
 /// Tries all subsets of the adds whose outcome is unknown.
 #[test]
 fn the_judge_agrees_with_a_search_of_all_sums() {
-    let (mut valid, mut invalid) = (0, 0);
+    let mut valid = 0;
+    let mut invalid = 0;
     for seed in 0..case_count(3_000) {
         let stream = &mut Key::new(seed, "sums").stream();
-        let (mut story, mut known, mut unknown, mut sum) = (String::new(), 0, Vec::new(), 0);
+        let mut story = String::new();
+        let mut known = 0;
+        let mut unknown = Vec::new();
+        let mut sum = 0;
         for add in 1..=1 + stream.below(5) {
             let delta = stream.below(10) as i64 - 5;
             let outcome = ["ok", "info", "rejected"][stream.below(3) as usize];
@@ -375,7 +379,8 @@ fn valid_is_maelstroms_verdict() {
         let judged = judge_story(&Members::all(nodes), text);
         serde_json::to_value(&judged.figures).unwrap()["valid"].clone()
     };
-    let (add, read) = ("9ms add 2 n0 ok 10ms", "30s read n0 ok 30s [2] final");
+    let add = "9ms add 2 n0 ok 10ms";
+    let read = "30s read n0 ok 30s [2] final";
     assert_eq!(valid(2, &format!("{add}\n{read}")), true, "Maelstrom ignores the silent n1");
     assert_eq!(valid(1, &format!("{add}\n30s read n0 ok 30s [3] final")), false);
 }

@@ -43,7 +43,8 @@ fn random_history(stream: &mut Stream) -> History {
     let mut logs: BTreeMap<String, Entries> = BTreeMap::new();
     let (mut next, mut committed): ([Offsets; 2], Offsets) = Default::default();
     let mut history = History::new();
-    let (mut sent, operations) = (0, 3 + stream.below(6));
+    let mut sent = 0;
+    let operations = 3 + stream.below(6);
     for step in 0..operations {
         let is_final = step + 1 == operations;
         let client = if is_final { 2 } else { stream.below(2) as usize };
@@ -56,7 +57,8 @@ fn random_history(stream: &mut Stream) -> History {
                 let last = log.last().map_or(-1, |(offset, _)| *offset);
                 let shares = triggers(matches!(fault, Some(LogFault::SharesOffset)), stream) && last >= 0;
                 let offset = if shares { last } else { last + 1 + stream.below(2) as i64 };
-                let (ok, fail) = (Outcome::Ok(Response::SendOk { offset }), Outcome::Fail(Reason::TimedOut));
+                let ok = Outcome::Ok(Response::SendOk { offset });
+                let fail = Outcome::Fail(Reason::TimedOut);
                 let (outcome, is_appended) = match stream.below(6) {
                     0 => (fail, triggers(matches!(fault, Some(LogFault::KeepsRejected)), stream)),
                     1 => (Outcome::Info(Reason::TimedOut), stream.below(2) == 0),
@@ -115,7 +117,8 @@ fn random_history(stream: &mut Stream) -> History {
         let stamp = |index| HistoryIndex { index, at: Time::ZERO + Span::from_millis(index) };
         let client = ClientId(client as u32);
         let phase = if is_final { Phase::Final } else { Phase::Storm };
-        let (invoked, completed) = (stamp(2 * step), stamp(2 * step + 1));
+        let invoked = stamp(2 * step);
+        let completed = stamp(2 * step + 1);
         history.push(Entry { client, node: NodeId(0), request, phase, invoked, completed, outcome });
     }
     history
@@ -186,7 +189,8 @@ fn is_correct(history: &History) -> bool {
 #[test]
 fn the_judge_agrees_with_the_reference_checker() {
     let members = Members::all(1);
-    let (mut valid, mut invalid) = (0, 0);
+    let mut valid = 0;
+    let mut invalid = 0;
     for seed in 0..case_count(5_000) {
         let history = random_history(&mut Key::new(seed, "logs").stream());
         let judged = Kafka::judge(&history, &(), &RunContext::new(&members));

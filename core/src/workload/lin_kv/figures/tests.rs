@@ -41,7 +41,8 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
             _ => Outcome::Ok(response),
         };
         let node = NodeId(node[1..].parse().unwrap());
-        let (invoked, completed) = (stamp(invoked), stamp(completed));
+        let invoked = stamp(invoked);
+        let completed = stamp(completed);
         Entry { client: ClientId(index), node, request, phase: Phase::Storm, invoked, completed, outcome }
     };
     (0..).zip(text.lines()).map(entry).collect()

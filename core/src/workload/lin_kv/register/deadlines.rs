@@ -17,7 +17,8 @@ const MAX_FEW_UNENDED: usize = 64;
 /// compare-and-sets without a response. Returns `None` if a compare-and-set was refused, because any update
 /// may be the reason for that.
 pub(super) fn last_needs(ops: &[Op]) -> Option<IndexMap<u32, u64>> {
-    let (mut needs, mut links) = (IndexMap::<u32, u64>::default(), Vec::new());
+    let mut needs = IndexMap::<u32, u64>::default();
+    let mut links = Vec::new();
     for op in ops {
         match (op.action, op.ended) {
             (RegisterAction::Differs(_), _) => return None,

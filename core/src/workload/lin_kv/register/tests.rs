@@ -75,10 +75,12 @@ fn mutated(mut ops: Vec<Op>, stream: &mut Stream) -> Vec<Op> {
 
 #[test]
 fn the_search_agrees_with_brute_force() {
-    let (mut invalid, mut valid) = (0, 0);
+    let mut invalid = 0;
+    let mut valid = 0;
     for seed in 0..10_000 {
         let mut stream = Key::new(seed, "history").stream();
-        let (count, values) = (1 + stream.below(7) as usize, 2 + stream.below(3));
+        let count = 1 + stream.below(7) as usize;
+        let values = 2 + stream.below(3);
         let length = 1 + stream.below(30);
         let ops = random_history(&mut stream, count, values, length);
         let result = search(&ops, 100_000);
@@ -94,7 +96,8 @@ fn the_search_agrees_with_brute_force() {
 
 #[test]
 fn shortcuts_keep_the_verdict_and_excerpts_keep_every_order() {
-    let (mut with_deadline, mut refuted) = (0, 0);
+    let mut with_deadline = 0;
+    let mut refuted = 0;
     for seed in 0..5_000 {
         let mut stream = Key::new(seed, "excerpt").stream();
         let values = 2 + stream.below(6);
@@ -103,7 +106,8 @@ fn shortcuts_keep_the_verdict_and_excerpts_keep_every_order() {
             ops.retain(|op| !matches!(op.action, RegisterAction::Differs(_)));
         }
         let is_valid = |ops: &[Op]| matches!(search(ops, 100_000), Linearization::Valid(_));
-        let (expected, bounded) = (has_order(&ops, NULL, 0), with_deadlines(&ops));
+        let expected = has_order(&ops, NULL, 0);
+        let bounded = with_deadlines(&ops);
         assert_eq!(is_valid(&bounded), expected, "{seed}: {ops:#?}");
         let pruned = search_pruned(&ops, 100_000, UniqueValues::find(&ops).as_ref());
         assert_eq!(matches!(pruned, Linearization::Valid(_)), expected, "{seed}: {ops:#?}");
@@ -155,8 +159,10 @@ fn long_history(count: usize, concurrency: u64, values: u64, unknown: u64, seed:
     let op = |i: usize| {
         let effect_time = (i as u64 + concurrency) * 1_000;
         let mut jitter = || stream.below(concurrency * 500) * 2;
-        let (invoked, ended) = (effect_time - jitter(), effect_time + jitter() + 1);
-        let (kind, to) = (stream.below(6), stream.below(values) as u32 + 1);
+        let invoked = effect_time - jitter();
+        let ended = effect_time + jitter() + 1;
+        let kind = stream.below(6);
+        let to = stream.below(values) as u32 + 1;
         let action = match kind {
             0..=2 => RegisterAction::Read(current),
             3 => RegisterAction::Write(to),

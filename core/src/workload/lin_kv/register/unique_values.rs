@@ -24,7 +24,8 @@ pub(super) fn count_writers(ops: &[Op]) -> IndexMap<u32, u32> {
 impl UniqueValues {
     /// Returns `None` if no operation reads such a value, apart from the initial one.
     pub(super) fn find(ops: &[Op]) -> Option<UniqueValues> {
-        let (writer_counts, mut last_readers) = (count_writers(ops), IndexMap::<u32, u64>::default());
+        let writer_counts = count_writers(ops);
+        let mut last_readers = IndexMap::<u32, u64>::default();
         for op in ops.iter().filter(|op| op.certainty == Certainty::Definite) {
             if let Some(value) =
                 op.action.required_value().filter(|value| writer_counts.get(value) == Some(&1))

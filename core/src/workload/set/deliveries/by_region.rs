@@ -78,7 +78,8 @@ impl RegionLog {
                 0 => String::new(),
                 count => format!("; {count} of {value_count} values never reached all"),
             };
-            let (majority, all) = (format_median(times_to_majority), format_median(times_to_all));
+            let majority = format_median(times_to_majority);
+            let all = format_median(times_to_all);
             format!(
                 "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){incomplete_note}"
             )

@@ -63,7 +63,8 @@ impl SetHistory<'_> {
                 strict.silent.push(node);
                 continue;
             };
-            let (mut is_satisfied, mut missing_count) = (is_optional.clone(), required_count);
+            let mut is_satisfied = is_optional.clone();
+            let mut missing_count = required_count;
             for value in final_read.values.iter() {
                 let Some(index) = self.small_ints.find(&self.elements, value) else { continue };
                 let is_new = !std::mem::replace(&mut is_satisfied[index], true);

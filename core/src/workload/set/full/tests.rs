@@ -35,7 +35,8 @@ fn strict_verdict(nodes: u32, text: &str) -> String {
 
 fn strict_verdict_for(members: &Members, text: &str) -> String {
     let story = story(text);
-    let (adds, reads) = (story.adds(), story.reads());
+    let adds = story.adds();
+    let reads = story.reads();
     let set = SetHistory::new(&adds, &reads);
     let strict = set.strict(&story.run_context(members), |value| story.first_two(value));
     let lost = strict.lost.iter().map(|(value, nodes)| format!("{value} lost at {nodes:?}"));
@@ -54,7 +55,8 @@ fn strict_verdict_for(members: &Members, text: &str) -> String {
 fn a_value_that_survives_the_crash_of_its_sole_holder_is_kept() {
     let kept = |text: &str| {
         let story = story(text);
-        let (adds, reads) = (story.adds(), story.reads());
+        let adds = story.adds();
+        let reads = story.reads();
         let set = SetHistory::new(&adds, &reads);
         let members = Members::all(2);
         let run_context = RunContext { wipes: &[], ..story.run_context(&members) };
@@ -77,7 +79,8 @@ fn a_value_that_survives_the_crash_of_its_sole_holder_is_kept() {
 #[test]
 fn a_forgiven_value_does_not_count_as_kept() {
     let story = story("10ms add 1 n0 ok 10ms\n10ms has 1 n0\n15ms wipe n0\n30s read n0 ok 30s [] final");
-    let (adds, reads) = (story.adds(), story.reads());
+    let adds = story.adds();
+    let reads = story.reads();
     let set = SetHistory::new(&adds, &reads);
     let first_two = |value: &Value| story.first_two(value);
     let strict = set.strict(&story.run_context(&Members::all(1)), first_two);
@@ -301,7 +304,8 @@ fn no_value_is_both_stable_and_lost() {
          20ms read n1 ok 21ms []
          30ms read n1 ok 31ms [1]",
     );
-    let (adds, reads) = (story.adds(), story.reads());
+    let adds = story.adds();
+    let reads = story.reads();
     let set = SetHistory::new(&adds, &reads);
     let element = &set.elements[&Value::from(1)];
     assert!(element.stable_latency().is_some() && !element.is_lost());

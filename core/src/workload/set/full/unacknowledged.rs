@@ -156,7 +156,9 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
 }
 
 fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejection) -> String {
-    let (reader, time, value) = (read.node, format_time(read.invoked.at), value.to_short_text());
+    let reader = read.node;
+    let time = format_time(read.invoked.at);
+    let value = value.to_short_text();
     format!(
         "a read of {reader} at {time} shows value {value}, but {node} had rejected it with error {}, which means that the value was \
          not and will not be added; answer with error 13 if that is unknown",
@@ -165,7 +167,9 @@ fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejec
 }
 
 fn describe_vanished(value: &Value, read: &Read<'_>, lacking: &[NodeId]) -> String {
-    let (reader, time, value) = (read.node, format_time(read.invoked.at), value.to_short_text());
+    let reader = read.node;
+    let time = format_time(read.invoked.at);
+    let value = value.to_short_text();
     format!(
         "value {value} is not in the final read of {}, but a read of {reader} at {time} had shown it; a value that was shown must \
          not vanish, even if it was never acknowledged",

@@ -79,7 +79,8 @@ impl VisibilityMatrix {
         if self.scope == IndexScope::StrictRules {
             return;
         }
-        let (rank, completed) = (self.by_invocation.ranks[read_id] + 1, read.completed.index);
+        let rank = self.by_invocation.ranks[read_id] + 1;
+        let completed = read.completed.index;
         let elements = self.last_absent.iter_mut().zip(&self.last_read).zip(&self.add_invoked);
         for ((last_absent, last_read), add_invoked) in elements {
             // `&` instead of `&&` keeps the loop free of branches.

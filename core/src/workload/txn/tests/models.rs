@@ -71,7 +71,8 @@ fn can_complete<S: Store>(
         if remaining.iter().any(|other| is_ordered(history, ordering, *other, txn)) {
             return false;
         }
-        let (steps, mut state) = (steps_of(txn), states[commits.len()].clone());
+        let steps = steps_of(txn);
+        let mut state = states[commits.len()].clone();
         let on_latest = state.run(steps);
         let must_see = |other: &usize| match reads {
             Latest => true,
@@ -184,7 +185,8 @@ impl Closure {
 /// Decides serializability of up to 320 transactions that read only committed values: every other write of a
 /// key comes before the write that a read shows, or after the read.
 fn is_serializable(history: &History<Registers>) -> bool {
-    let (mut reads, mut writes) = (Vec::new(), BTreeMap::<&Value, BTreeMap<&Value, usize>>::new());
+    let mut reads = Vec::new();
+    let mut writes = BTreeMap::<&Value, BTreeMap<&Value, usize>>::new();
     for (txn, entry) in history.iter().enumerate() {
         let Request::Txn { txn: steps } = &entry.request;
         for step in answer_of(history, txn).unwrap_or(steps) {
@@ -200,7 +202,8 @@ fn is_serializable(history: &History<Registers>) -> bool {
         .collect();
     let is_committed =
         |txn: usize| answer_of(history, txn).is_some() || reads.iter().any(|read| read.2 == Some(txn));
-    let (mut edges, mut pairs) = (Vec::new(), Vec::new());
+    let mut edges = Vec::new();
+    let mut pairs = Vec::new();
     for (reader, key, source) in reads.iter().copied().filter(|(reader, _, source)| *source != Some(*reader))
     {
         edges.extend(source.map(|source| (source, reader)));
@@ -218,7 +221,8 @@ fn is_serializable(history: &History<Registers>) -> bool {
 
 #[test]
 fn snapshot_isolation_fails_serializable_in_every_run_without_a_serial_order() {
-    let (size, mut rejected) = (Size { config: Config::default(), txns: 300, lag: 2 }, 0);
+    let size = Size { config: Config::default(), txns: 300, lag: 2 };
+    let mut rejected = 0;
     for seed in 0..case_count(20) {
         let history =
             history_of::<Registers>((Snapshot, Realtime), &size, &mut Key::new(seed, "skew").stream());

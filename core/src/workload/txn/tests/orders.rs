@@ -134,7 +134,8 @@ fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
     let mut next_value = 0;
     let mut times: Vec<(u64, u64, u64)> = (0..count)
         .map(|_| {
-            let (from, length) = (stream.below(40), 1 + stream.below(20));
+            let from = stream.below(40);
+            let length = 1 + stream.below(20);
             (from + stream.below(length + 1), from, from + length)
         })
         .collect();
@@ -164,11 +165,13 @@ fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
         let faults =
             [StoreFault::LosesStep, StoreFault::Reverses, StoreFault::ReadsOld, StoreFault::RollsBack];
         let fault = (is_faulty && stream.below(2) == 0).then(|| faults[stream.below(4) as usize]);
-        let (mut state, old) = (states[states.len() - 1].clone(), &states[states.len().saturating_sub(3)]);
+        let mut state = states[states.len() - 1].clone();
+        let old = &states[states.len().saturating_sub(3)];
         let steps = if commits { run_with_fault(&mut state, old, &steps, fault, stream) } else { steps };
         states.push(state);
         // All times are different.
-        let (from, to) = (from * 100 + client as u64, to * 100 + 50 + client as u64);
+        let from = from * 100 + client as u64;
+        let to = to * 100 + 50 + client as u64;
         history.push(entry(client as u32, (from, to), status, steps));
     }
     history.sort_by_key(|entry| entry.invoked);
@@ -203,7 +206,8 @@ fn corrupt_read<S: Store>(history: &mut History<S>, stream: &mut Stream) {
 
 /// Checks that judge and search agree on every history, and that many histories are right and many are wrong.
 fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) {
-    let (mut valid, mut invalid) = (0, 0);
+    let mut valid = 0;
+    let mut invalid = 0;
     let ordering = model::required_ordering(&[model]);
     let config = Config { consistency_models: vec![model], ..Config::default() };
     for seed in 0..case_count(3_000) {

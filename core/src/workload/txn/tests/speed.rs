@@ -31,7 +31,8 @@ type VersionList<S> = Vec<(u64, <S as Store>::Held)>;
 
 /// Creates the history of 20 concurrent clients. Each transaction takes effect when its response is sent.
 fn long_history<S: Store>(mode: ReadMode) -> History<S> {
-    let (mut keys, mut stream) = (TxnKeyPool::new(&Config::default()), Key::new(7, "speed").stream());
+    let mut keys = TxnKeyPool::new(&Config::default());
+    let mut stream = Key::new(7, "speed").stream();
     let mut store: BTreeMap<(u64, Value), VersionList<S>> = BTreeMap::new();
     let run_txn = |txn: u64| {
         let mut steps = keys.draw_txn::<S>(&mut stream);

@@ -105,7 +105,8 @@ pub(super) fn history_of<S: Store>(
     // Each transaction goes to the first client that is free.
     // In session order, each client has a clock of its own.
     timed.sort_by_key(|(from, ..)| *from);
-    let (mut history, mut clients) = (History::<S>::new(), Vec::<(u64, u64)>::new());
+    let mut history = History::<S>::new();
+    let mut clients = Vec::<(u64, u64)>::new();
     for (index, (from, to, status, steps)) in (0..).zip(timed) {
         let client = clients.iter().position(|(busy_until, _)| *busy_until < from).unwrap_or_else(|| {
             clients

@@ -72,7 +72,8 @@ impl Node for End {
 
     fn start(_: &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
         let peer = ctx.peers().into_iter().next().unwrap();
-        let (mut wire, mut config) = (Wire::default(), Config::new(HardwareAddress::Ip));
+        let mut wire = Wire::default();
+        let mut config = Config::new(HardwareAddress::Ip);
         config.random_seed = ctx.rng().below(u64::MAX);
         let mut iface = Interface::new(config, &mut wire, now(ctx));
         iface.update_ip_addrs(|addrs| addrs.push(IpCidr::new(ip(ctx.me()), 24)).unwrap());
@@ -89,7 +90,8 @@ impl Node for End {
         end
     }
     fn on_request(&mut self, Request::Send { message }: Request, call: Call, ctx: &mut Context<'_, Self>) {
-        let (socket, bytes) = (self.sockets.get_mut::<Socket>(self.socket), message.to_bytes());
+        let socket = self.sockets.get_mut::<Socket>(self.socket);
+        let bytes = message.to_bytes();
         if !socket.may_send() || socket.send_capacity() - socket.send_queue() < bytes.len() {
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "no room or no connection");
         }

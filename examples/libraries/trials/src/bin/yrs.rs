@@ -54,7 +54,8 @@ impl Node for Replica {
         Replica { doc, log, unacked }
     }
     fn on_request(&mut self, request: Request<Edit>, call: Call, ctx: &mut Context<'_, Self>) {
-        let (map, text) = (self.doc.get_or_insert_map("map"), self.doc.get_or_insert_text("text"));
+        let map = self.doc.get_or_insert_map("map");
+        let text = self.doc.get_or_insert_text("text");
         let mut txn = self.doc.transact_mut();
         let Request::Update { update } = request else {
             let entries = map.iter(&txn).map(|(key, value)| (key.into(), value.to_string(&txn))).collect();
@@ -68,7 +69,8 @@ impl Node for Replica {
             Edit::Delete { at } if len > 0 => text.remove_range(&mut txn, at % len, 1),
             Edit::Delete { .. } => {}
         }
-        let (id, bytes) = (self.log.len(), txn.encode_update_v1());
+        let id = self.log.len();
+        let bytes = txn.encode_update_v1();
         for peer in ctx.peers() {
             self.unacked.insert((peer, id));
             ctx.send(peer, Message::Update { id, bytes: bytes.clone() });

@@ -59,7 +59,9 @@ proptest! {
         }
         let mut reads: Vec<Read<'_>> = Vec::new();
         for (node, invoked, completed, values) in &responses {
-            let (node, invoked, completed) = (*node, *invoked, *completed);
+            let node = *node;
+            let invoked = *invoked;
+            let completed = *completed;
             reads.push(Read { node, phase: Phase::Storm, invoked, completed, values });
         }
         let results = |scan| {

@@ -102,7 +102,8 @@ impl SetStory {
         outcome: Outcome<ValueList>,
     ) {
         let stamp = |at| HistoryIndex { index: 0, at: time(at) };
-        let (invoked, completed) = (stamp(from), stamp(until));
+        let invoked = stamp(from);
+        let completed = stamp(until);
         assert!(invoked.at <= completed.at, "an operation ends after it begins: {from}, {until}");
         let client = ClientId(0);
         self.entries.push(Entry { client, node, request, phase, invoked, completed, outcome });
@@ -145,7 +146,8 @@ fn outcome(status: &str, values: ValueList) -> Outcome<ValueList> {
         "fail" => Outcome::Fail(Reason::TimedOut),
         "info" => Outcome::Info(Reason::TimedOut),
         "rejected" => {
-            let (code, text) = (ErrorCode::TemporarilyUnavailable, "busy".to_owned());
+            let code = ErrorCode::TemporarilyUnavailable;
+            let text = "busy".to_owned();
             Outcome::Fail(Reason::Rejected(Rejection { code, text }))
         }
         "open" => Outcome::Open,

@@ -19,7 +19,8 @@ pub(in super::super) fn scan_incrementally(
     look_up: impl Fn(&Value) -> Option<usize>,
 ) -> Vec<usize> {
     let by_node = sorted_read_ids(reads, |read| read.node.0.into());
-    let (mut remaining, mut growing_reads) = (Vec::new(), GrowingReads::default());
+    let mut remaining = Vec::new();
+    let mut growing_reads = GrowingReads::default();
     for node_reads in by_node.chunk_by(|a, b| reads[*a].node == reads[*b].node) {
         growing_reads.clear();
         let try_extend =
@@ -83,7 +84,8 @@ impl<'a> GrowingReads<'a> {
         matrix: &VisibilityMatrix,
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> Option<()> {
-        let (completed, position) = (read.completed.index, self.reads.len() as u32);
+        let completed = read.completed.index;
+        let position = self.reads.len() as u32;
         let is_in_order = completed >= std::mem::replace(&mut self.completed, completed);
         self.present.resize(matrix.add_invoked.len(), false);
         let mut block_count = 0;
@@ -139,7 +141,9 @@ impl<'a> GrowingReads<'a> {
     /// element appears, all later reads show it. So one backward pass with a running minimum and maximum
     /// suffices.
     fn record_present(&self, matrix: &mut VisibilityMatrix) {
-        let (mut first_rank, mut last_rank, mut end) = (u32::MAX, 0, self.reads.len());
+        let mut first_rank = u32::MAX;
+        let mut last_rank = 0;
+        let mut end = self.reads.len();
         for (element, position) in self.first_reads.iter().copied().rev() {
             for read in self.reads[position as usize..end].iter().rev().map(|read| *read as usize) {
                 first_rank = first_rank.min(matrix.by_completion.ranks[read]);
