@@ -9,7 +9,6 @@ use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use crate::base::figure::{Figure, Unit};
-use crate::base::sort::ColdSort as _;
 use crate::deployment::REQUESTS;
 use crate::descriptions::join_lines;
 use crate::node::Node;
@@ -284,7 +283,7 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
     if let Some(definitions) = schema["$defs"].as_object_mut() {
         definitions.remove("Choice");
     }
-    figures.cold_sort_by_key(|figure| figure.name);
+    figures.sort_by_key(|figure| figure.name);
     for pointer in ["/$defs/Expect", "/$defs/Expect/properties/storm"] {
         if let Some(bounds) = schema.pointer_mut(pointer) {
             figures.iter().for_each(|figure| add_bound(bounds, figure));

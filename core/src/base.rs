@@ -4,7 +4,6 @@ pub mod bit_rate;
 pub mod figure;
 pub(crate) mod json_difference;
 pub mod json_type;
-pub mod sort;
 pub mod text;
 pub mod thread_pool;
 pub mod typed;

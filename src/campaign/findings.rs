@@ -14,7 +14,6 @@ use rumormill_core::internal::{AnchoredFault, FailingWalk, FaultEffect, FoundRun
 use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
 use crate::base::hash::IndexMap;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::cancellation::is_past_deadline;
@@ -176,7 +175,7 @@ impl FailedRuns {
     fn into_runs(self) -> Vec<FailedRun> {
         let mut ranked =
             Vec::from_iter(self.smallest.into_values().flat_map(|alike| alike.into_iter().enumerate()));
-        ranked.cold_sort_by_key(|(rank, run)| (*rank, run.size()));
+        ranked.sort_by_key(|(rank, run)| (*rank, run.size()));
         ranked.into_iter().map(|(_, run)| run).collect()
     }
 }

@@ -14,7 +14,6 @@ use rumormill_core::internal::{AnchoredFault, FoundRun, WarningKind, WarningTopi
 
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
-use crate::base::sort::ColdSort as _;
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::{Span, Time};
 use crate::report::warnings::list_relevant;
@@ -357,7 +356,7 @@ impl<'a> Search<'a> {
             return scenario;
         }
         let mut saved = std::mem::take(&mut scenario.deviations);
-        saved.cold_sort_by_key(|deviation| deviation.injection_point().at);
+        saved.sort_by_key(|deviation| deviation.injection_point().at);
         let mut window = Time::ZERO..Time::ZERO;
         pauses::extend_storm(&mut scenario, |end| {
             window.end = end + EXTRA_TIME;

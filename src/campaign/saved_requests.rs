@@ -6,7 +6,6 @@
 use serde_json::{Map, Value};
 
 use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::deployment::REQUESTS;
 use crate::run::Protocol;
@@ -34,7 +33,7 @@ impl Shape {
         let object: Map<String, Value> = serde_json::from_str(&request.0).unwrap_or_default();
         let name = object.get("type").and_then(Value::as_str).unwrap_or_default().to_owned();
         let mut fields = Vec::from_iter(object.keys().cloned());
-        fields.cold_sort();
+        fields.sort();
         Shape { name, fields }
     }
 }

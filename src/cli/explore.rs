@@ -20,7 +20,6 @@ use super::sweep::restart_sweep;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::campaign::runner::seeds_from;
 use crate::interrupt::Interrupt;
@@ -155,7 +154,7 @@ impl Args {
             return Err(Failure::usage("--lasting: an outage of 0s has no effect; give a longer time"));
         }
         let mut kinds = self.kinds.clone();
-        kinds.cold_sort();
+        kinds.sort();
         kinds.dedup();
         let mut sets = Vec::new();
         for text in &self.nodes {

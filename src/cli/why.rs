@@ -16,7 +16,6 @@ use super::progress::progress_output;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::base::rng::Reseed;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::interrupt::Interrupt;
@@ -171,7 +170,7 @@ impl WhyAnalysis {
             why_on_threads(scenario.seed, &instants, budget, interrupt.flag(), make_replayer, on_point);
         drop(bar);
         let Some(Curve { points, decided }) = curve else {
-            points.cold_sort_by_key(|point| point.from);
+            points.sort_by_key(|point| point.from);
             return Ok(WhyAnalysis { fingerprint, problem, samples, points, decided: None, excerpt: None });
         };
         let make_excerpt = |decisive_time, from, until| {

@@ -8,7 +8,6 @@ use super::latencies::{Flaw, find_column, has_unit, parse_column, read_unit};
 use super::{LatencyChoice, LatencyColumn, Message, Unit, read_graph};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::base::time::Span;
 use crate::scenario::MAX_NODES;
@@ -114,7 +113,7 @@ fn number_nodes(graph: &Graph, count: NodeCount) -> Result<Numbering, Message> {
             let ids = numbers.iter().map(|number| NodeId(*number as u32)).collect();
             return Ok(Numbering { ids, names: Vec::new(), node_count });
         }
-        order.cold_sort_by_key(|index| numbers[*index]);
+        order.sort_by_key(|index| numbers[*index]);
     }
     let mut ids = vec![NodeId(0); labels.len()];
     let mut names = IndexSet::default();

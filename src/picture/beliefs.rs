@@ -12,7 +12,6 @@ use super::overview::{draw_faults, draw_time_axis};
 use super::periods::{Period, PeriodKind, downtimes, group_by_node, leaves};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing};
 use crate::watch::recording::Lifecycle;
@@ -98,7 +97,7 @@ fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
             exits.push((time, node));
         }
     }
-    exits.cold_sort();
+    exits.sort();
     let mut exits = exits.into_iter().peekable();
     for &(time, observer, event) in &view.run.beliefs {
         while let Some((exited_at, node)) = exits.next_if(|(exited_at, _)| *exited_at <= time) {
@@ -180,9 +179,9 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     let mut rows: Vec<NodeId> = view.members.iter().filter(has_changed).collect();
     let omitted = rows.len().saturating_sub(MAX_BELIEF_ROWS);
     if omitted > 0 {
-        rows.cold_sort_by_key(|node| (std::cmp::Reverse(max_removed(node)), *node));
+        rows.sort_by_key(|node| (std::cmp::Reverse(max_removed(node)), *node));
         rows.truncate(MAX_BELIEF_ROWS);
-        rows.cold_sort();
+        rows.sort();
     }
     let unaffected = view.members.present_count() as usize - rows.len() - omitted;
 

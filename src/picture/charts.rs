@@ -8,7 +8,6 @@ use std::fmt::Write as _;
 use super::scale::Scale;
 use super::words::{figure_label, format_duration};
 use crate::base::figure::{NEVER, Unit};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Span;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::report::sentence::trim_decimal_zeros;
@@ -235,7 +234,7 @@ impl CostPoint {
 /// Each is faster than all cheaper pairs.
 fn pareto_front(points: &[(f64, f64)]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..points.len()).filter(|index| points[*index].1.is_finite()).collect();
-    order.cold_sort_by(|a, b| {
+    order.sort_by(|a, b| {
         let a = &points[*a];
         let b = &points[*b];
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
@@ -306,7 +305,7 @@ pub(super) fn cost_chart(
     // Label the cheapest choice first, then the rest of the front, then all others.
     // Labels without room are left out.
     let mut order: Vec<usize> = (0..points.len()).collect();
-    order.cold_sort_by_key(|index| (!points[*index].is_cheapest, !front.contains(index)));
+    order.sort_by_key(|index| (!points[*index].is_cheapest, !front.contains(index)));
     for index in order {
         let CostPoint { name, is_cheapest, .. } = &points[index];
         let (class, prefix) = match is_cheapest {

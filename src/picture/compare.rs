@@ -7,7 +7,6 @@ use super::charts::over_seeds::{SeedValues, caption, strip_chart};
 use super::run::text_lines;
 use super::sweep::{Chart, figure_title, finish_page, header_html, section_html, stack_charts};
 use super::words::figure_label;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::picture::svg::Drawing;
 use crate::sweep::columns::Column;
@@ -43,7 +42,7 @@ fn charts(content: &ComparisonPage<'_>) -> Vec<Chart> {
     let ComparisonPage { columns, comparison, .. } = content;
     let significant = significant_changes(columns, comparison);
     let mut order: Vec<usize> = (0..columns.len()).collect();
-    order.cold_sort_by_key(|index| {
+    order.sort_by_key(|index| {
         significant.iter().position(|change| change.column == *index).unwrap_or(usize::MAX)
     });
     order.into_iter().filter_map(|index| figure_chart(content, index)).collect()
@@ -114,7 +113,7 @@ fn significant_changes<'a>(columns: &[Column], comparison: &'a Comparison) -> Ve
     let mut changes: Vec<_> =
         comparison.changes.iter().filter(|change| comparison.is_significant(change)).collect();
     let size = |change: &Change| change.worse_by(&columns[change.column]).abs();
-    changes.cold_sort_by(|a, b| size(b).total_cmp(&size(a)));
+    changes.sort_by(|a, b| size(b).total_cmp(&size(a)));
     changes
 }
 

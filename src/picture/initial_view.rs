@@ -6,7 +6,6 @@ use super::data::{Subject, TimeUnit};
 use super::failure::Failure;
 use super::moments::Moment;
 use super::{RunView, TimeRange};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::spread::ValueSpread;
 
@@ -103,7 +102,7 @@ fn around_evidence(failure: &Failure, end: Time) -> TimeRange {
 pub(super) fn slowest_first<'a>(view: &RunView<'a>) -> Vec<(usize, &'a ValueSpread)> {
     let mut values: Vec<_> = view.spread.values.iter().enumerate().collect();
     values.retain(|(_, value)| value.acknowledged.is_some() && !value.is_forgiven);
-    values.cold_sort_by_key(|(_, value)| std::cmp::Reverse(value.to_all.map_or(u64::MAX, Span::as_nanos)));
+    values.sort_by_key(|(_, value)| std::cmp::Reverse(value.to_all.map_or(u64::MAX, Span::as_nanos)));
     values
 }
 

@@ -7,7 +7,6 @@ use super::RunView;
 use super::data::Subject;
 use super::periods::{Period, PeriodKind, group_by_node, stale_counts};
 use super::words::{describe_fault, format_duration};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Operation, Outcome, RecordedFault};
@@ -33,14 +32,14 @@ pub(super) fn key_moments(view: &RunView<'_>, subject: Subject, periods: &[Perio
     };
     let finished_fault = |(index, fault): (&usize, &RecordedFault)| Some((*index, fault.from, fault.until?));
     let mut faults: Vec<_> = view.run.faults.iter().filter_map(finished_fault).collect();
-    faults.cold_sort_by_key(|(_, from, until)| Reverse(until.since(*from)));
+    faults.sort_by_key(|(_, from, until)| Reverse(until.since(*from)));
     for (index, from, until) in faults.into_iter().take(MAX_FAULT_MOMENTS) {
         let fault = describe_fault(&view.run.faults[&index].fault);
         let text = format!("A fault ends: {}", truncate_chars(&fault, 44));
         moments.push(Moment { time: just_before(until, from), text, is_worst: false });
     }
     moments.truncate(MAX_MOMENTS);
-    moments.cold_sort_by_key(|moment| moment.time);
+    moments.sort_by_key(|moment| moment.time);
     moments
 }
 

@@ -7,7 +7,6 @@ use serde::Serialize;
 use super::RunView;
 use super::data::Subject;
 use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::sort::ColdSort as _;
 use crate::base::topology::Topology;
 use crate::sim::network::Cut;
 use crate::watch::recording::{RecordedFault, Recording};
@@ -38,7 +37,7 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
     let mut nodes: Vec<NodeId> =
         find_tiers(run, members).map_or_else(|| members.iter().collect(), |tiers| tiers.concat());
     if let Some(groups) = longest_partition(run, members) {
-        nodes.cold_sort_by_key(|node| groups[node.index()].unwrap_or(u32::MAX));
+        nodes.sort_by_key(|node| groups[node.index()].unwrap_or(u32::MAX));
     }
     nodes
 }
@@ -221,7 +220,7 @@ pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let groups = longest_partition(view.run, members)
         .filter(|_| regions.is_empty() && members.present_count() > MAX_UNDIVIDED_NODES);
     let mut group_ids = groups.clone().unwrap_or_default();
-    group_ids.cold_sort();
+    group_ids.sort();
     group_ids.dedup();
     match groups.filter(|_| group_ids.len() <= MAX_AREAS) {
         Some(groups) => {

@@ -5,7 +5,6 @@ use super::RunView;
 use super::beliefs::belief_periods;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::watch::recording::Lifecycle::{
     self, Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync,
@@ -51,7 +50,7 @@ pub(super) fn all_periods(view: &RunView<'_>) -> Vec<Period> {
     let mut periods =
         [stale_periods(view), pauses(view), downtimes(view, &leaves(view)), belief_periods(view)].concat();
     periods.retain(|period| period.from < period.until);
-    periods.cold_sort_by_key(|period| (period.from, period.node, period.kind));
+    periods.sort_by_key(|period| (period.from, period.node, period.kind));
     periods
 }
 
@@ -85,7 +84,7 @@ pub(super) fn stale_counts(periods: &[Period]) -> Vec<(Time, i64)> {
 /// Turns unordered (time, delta) pairs into a step function: one (time, running total) pair for each distinct
 /// time.
 pub(super) fn accumulate(steps: &mut Vec<(Time, i64)>) {
-    steps.cold_sort_by_key(|(time, _)| *time);
+    steps.sort_by_key(|(time, _)| *time);
     for index in 1..steps.len() {
         steps[index].1 += steps[index - 1].1;
     }

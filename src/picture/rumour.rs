@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 
 use super::charts::format_share;
 use super::scale::Scale;
-use crate::base::sort::ColdSort as _;
 use crate::epidemic::Round;
 use crate::epidemic::monte_carlo::Trials;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
@@ -131,7 +130,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
             if is_clipped { format!("{} (higher and higher)", curve.name) } else { curve.name.to_owned() };
         names.extend(points.last().map(|(x, y)| (*y, *x, name, class)));
     }
-    names.cold_sort();
+    names.sort();
     for (y, x, name, class) in names {
         drawing.text(x + 90, top + y + 4, Anchor::Start, &format!("name {class}"), &name);
     }

@@ -11,7 +11,6 @@ use super::overview::{draw_faults, draw_time_axis};
 use super::periods::{Period, downtimes, pauses, stale_periods};
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
 use crate::watch::recording::{Message, UpdateKind};
@@ -93,7 +92,7 @@ fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String 
     let mut path = String::new();
     let height = lanes.height();
     for (row, mut bars) in (0..).zip(bars_by_row) {
-        bars.cold_sort();
+        bars.sort();
         let top = height * row / row_count;
         let bottom = height * (row + 1) / row_count;
         let mut bars = bars.into_iter().peekable();

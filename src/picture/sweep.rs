@@ -9,7 +9,6 @@ use super::page::Page;
 use super::run::text_lines;
 use super::words::figure_label;
 use crate::base::figure::{Metric, Unit};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{capitalized, format_count};
 use crate::base::time::Span;
 use crate::picture::svg::{Anchor, Drawing, escaped};
@@ -253,7 +252,7 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
             let values = SeedValues::new(format_unquoted(value), column, &row.values[index]);
             points.extend(parse_number(value).zip(values));
         }
-        points.cold_sort_by(|a, b| a.0.total_cmp(&b.0));
+        points.sort_by(|a, b| a.0.total_cmp(&b.0));
         let (numbers, settings): (Vec<_>, Vec<_>) = points.into_iter().unzip();
         let drawing = line_chart(column, &axis.key, &numbers, &settings);
         return Chart { title, caption: caption(&settings), drawing };

@@ -10,7 +10,6 @@ use super::RunView;
 use super::periods::{Period, PeriodKind, all_periods};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Recording, Texts};
 
@@ -155,7 +154,7 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
         };
         let mut windows: Vec<Range<Time>> = changes.iter().map(window).collect();
         windows.extend(is_selected.then(|| selected.clone()));
-        windows.cold_sort_by_key(|window| window.start);
+        windows.sort_by_key(|window| window.start);
         let mut merged: Vec<Range<Time>> = Vec::new();
         for window in windows {
             match merged.last_mut().filter(|last| window.start <= last.end) {

@@ -8,7 +8,6 @@ use super::startup::StartupRound;
 use super::violations::ViolationKind;
 use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -151,7 +150,7 @@ impl OpenRequests {
                 clients.push(*client);
             }
         }
-        clients.cold_sort();
+        clients.sort();
         clients
     }
 

@@ -3,8 +3,6 @@
 //! This module knows how runtimes print errors and stack traces, but no program. docs/reference/logs.md
 //! states its rules.
 
-use crate::base::sort::ColdSort as _;
-
 /// Words that mark an error, besides those that end in "Error" or "Exception".
 const ERROR_WORDS: [&str; 9] =
     ["panic", "panicked", "PANIC", "fatal", "Fatal", "FATAL", "CRITICAL", "Assertion", "ASSERTION"];
@@ -74,7 +72,7 @@ pub(crate) fn choose_quote(lines: &[String], max_lines: usize) -> Vec<Option<usi
     let mut ranked: Vec<usize> =
         (0..lines.len()).filter(|index| lines.len() <= max_lines || !is_noise(*index)).collect();
     // Of two lines at the same distance, the later one may continue the error.
-    ranked.cold_sort_by_key(|index| {
+    ranked.sort_by_key(|index| {
         (*index != cause, *index != last_message, index.abs_diff(cause), *index < cause)
     });
     let with_gaps = |count: usize| {

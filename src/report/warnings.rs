@@ -4,7 +4,6 @@
 use rumormill_core::internal::{WarningKind, WarningTopic};
 
 use crate::base::hash::IndexMap;
-use crate::base::sort::ColdSort as _;
 use crate::run::Summary;
 use crate::workload::Verdict;
 
@@ -37,7 +36,7 @@ pub(super) fn group(summary: &Summary) -> Vec<WarningGroup> {
 /// Returns the warnings of a run by kind, the most important first.
 pub(super) fn by_importance(summary: &Summary) -> Vec<WarningGroup> {
     let mut groups = group(summary);
-    groups.cold_sort_by_key(|group| group.kind.topic);
+    groups.sort_by_key(|group| group.kind.topic);
     groups
 }
 

@@ -10,7 +10,6 @@ use rumormill_core::internal::FaultCoverage;
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::{IndexMap, hash_of};
-use crate::base::sort::ColdSort as _;
 use crate::sweep::{SeedOutcome, SeedStats};
 use crate::workload::Verdict;
 
@@ -145,7 +144,7 @@ impl Tally {
             return;
         }
         self.warnings.push(warning);
-        self.warnings.cold_sort_by_key(|warning| warning.kind.chars().next());
+        self.warnings.sort_by_key(|warning| warning.kind.chars().next());
         self.warnings.truncate(MAX_KINDS);
     }
 

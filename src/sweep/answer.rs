@@ -4,7 +4,6 @@ use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;
 use super::vary::Point;
 use crate::base::hash::IndexSet;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::format_bytes;
 use crate::report::sentence::format_duration;
 use crate::report::terminal::format_number;
@@ -313,7 +312,7 @@ impl Findings<'_> {
                 failing.push(name);
             }
         }
-        passing.cold_sort_by(|a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
+        passing.sort_by(|a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
         // In ascending order of bytes, a setting is worth its bytes only if it is faster than all cheaper
         // settings.
         let mut pareto_front = Vec::new();

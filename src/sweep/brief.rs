@@ -13,7 +13,6 @@ use super::survey::Row;
 use super::table::{Cell, Table};
 use super::vary::{Point, label};
 use crate::base::figure::Unit;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_bytes, format_count, printable};
 use crate::report::network::describe_estimates;
 use crate::report::short::format_figure;
@@ -215,7 +214,7 @@ impl Findings<'_> {
                     let quantiles = self.quantiles(&self.survey.points[*index], criterion.figure());
                     quantiles.map_or(f64::INFINITY, |quantiles| quantiles.p50)
                 };
-                indices.cold_sort_by(|a, b| rank(a).total_cmp(&rank(b)));
+                indices.sort_by(|a, b| rank(a).total_cmp(&rank(b)));
                 // The neighbours of the choice show what a little less or more would do.
                 let position = indices.iter().position(|index| index == choice).unwrap_or_default();
                 let start = position.saturating_sub(MAX_ROWS / 2).min(indices.len().saturating_sub(MAX_ROWS));

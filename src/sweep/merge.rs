@@ -12,7 +12,6 @@ use super::manifest::{FORMAT, Manifest, format_seeds};
 use super::run_reader::RunReader;
 use super::shard::Shard;
 use super::vary::Point;
-use crate::base::sort::ColdSort as _;
 
 /// Error for shards that cannot be merged.
 #[derive(Debug, thiserror::Error)]
@@ -85,7 +84,7 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
     for path in folders {
         parts.push(read_part(path)?);
     }
-    parts.cold_sort_by_key(|part| (part.manifest.shard_seeds().start, part.manifest.shard_seeds().end));
+    parts.sort_by_key(|part| (part.manifest.shard_seeds().start, part.manifest.shard_seeds().end));
     let first = parts.first().expect("at least one folder is given");
     for part in &parts[1..] {
         let differences = first.manifest.differences_ignoring_shards(&part.manifest);

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
 use super::tally::Rate;
-use crate::base::sort::ColdSort as _;
 use crate::results::tally::VerdictCount;
 use crate::workload::Verdict;
 
@@ -186,7 +185,7 @@ impl SweepSummary {
     /// Returns the kinds of failures, the most frequent first.
     pub fn kinds(&self) -> Vec<(&str, &Kind)> {
         let mut kinds: Vec<_> = self.kinds.iter().map(|(name, kind)| (name.as_str(), kind)).collect();
-        kinds.cold_sort_by_key(|(_, kind)| std::cmp::Reverse(kind.count));
+        kinds.sort_by_key(|(_, kind)| std::cmp::Reverse(kind.count));
         kinds
     }
 }

@@ -12,7 +12,6 @@ use serde_json::value::{RawValue, Value};
 
 use super::short_form::expand_list;
 use crate::base::hash::IndexSet;
-use crate::base::sort::ColdSort as _;
 use crate::scenario::document::Raw;
 
 /// Maximum number of points in a grid.
@@ -113,7 +112,7 @@ fn normal_form(json: &str) -> String {
             Value::Array(items) => format!("[{}]", items.iter().map(normalize).collect::<Vec<_>>().join(",")),
             Value::Object(object) => {
                 let mut fields: Vec<_> = object.iter().collect();
-                fields.cold_sort_by_key(|(key, _)| *key);
+                fields.sort_by_key(|(key, _)| *key);
                 let fields =
                     fields.iter().map(|(key, value)| format!("{}:{}", quoted(key), normalize(value)));
                 format!("{{{}}}", fields.collect::<Vec<_>>().join(","))

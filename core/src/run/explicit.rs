@@ -7,7 +7,6 @@ use super::shrink::record::{RunRecord, RunRecorder};
 use super::variation::rare_path_uses;
 use super::{DrawnSchedule, Protocol, Summary};
 use crate::base::id::ClientId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario, groups};
@@ -62,7 +61,7 @@ pub fn move_requests(scenario: &mut Scenario, moved: &[MovedRequest]) -> Vec<usi
     }
 
     let mut indices = Vec::from_iter(0..operations.len());
-    indices.cold_sort_by_key(|index| (operations[*index].at, *index));
+    indices.sort_by_key(|index| (operations[*index].at, *index));
     *operations = indices.iter().map(|index| operations[*index].clone()).collect();
     indices
 }

@@ -6,7 +6,6 @@ use serde::Serialize;
 use super::summary::FinalAnswers;
 use crate::base::hash::IndexMap;
 use crate::base::ratio::Quotient;
-use crate::base::sort::ColdSort as _;
 use crate::node::ErrorCode;
 use crate::workload::{Entry, EntryOf, Outcome, Phase, Reason, Verdict, Workload};
 
@@ -111,7 +110,7 @@ impl Stats {
     fn finish(self) -> Stats {
         let valid = self.by_f.values().all(|counts| counts.valid);
         let mut by_name: Vec<_> = self.by_f.into_iter().collect();
-        by_name.cold_sort_by_key(|(name, _)| *name);
+        by_name.sort_by_key(|(name, _)| *name);
         Stats { all: Tallies { valid, ..self.all }, by_f: by_name.into_iter().collect(), ..self }
     }
 

@@ -11,7 +11,6 @@ use super::explicit::explicit_without_run;
 use super::shrink::times::storm_end;
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::{Fault, NemesisKind};
@@ -169,7 +168,7 @@ impl Walk {
         let end = storm_end(base).unwrap_or(Time::ZERO);
         let operations = scenario.operations.get_or_insert_default();
         operations.extend(self.early_reads.iter().filter(|read| read.at < end).cloned());
-        operations.cold_sort_by_key(|operation| operation.at);
+        operations.sort_by_key(|operation| operation.at);
         scenario
     }
 }

@@ -8,7 +8,6 @@ use std::cmp::Reverse;
 use std::sync::atomic::AtomicBool;
 
 use crate::base::rng::{Key, Reseed};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::sim::{Observer, TraceEvent};
 
@@ -217,7 +216,7 @@ fn search(
     } else {
         bisect_steepest_step(&mut points, total_rise, measure_at)?
     };
-    points.cold_sort_by_key(|(index, _)| *index);
+    points.sort_by_key(|(index, _)| *index);
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
 }
 

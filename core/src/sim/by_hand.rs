@@ -12,7 +12,6 @@ use super::pending::{Alarm, PackedEvent, ScheduledEvent};
 use super::{Envelope, RunOutcome, Sim};
 use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::node::wire::type_of;
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
@@ -183,7 +182,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Some((due, *envelope, message))
         };
         let mut messages: Vec<_> = self.queue.iter().filter_map(as_message).collect();
-        messages.cold_sort_by_key(|(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
+        messages.sort_by_key(|(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
         messages
     }
 
@@ -196,7 +195,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             (*host == node && timers.is_pending(*timer, *generation)).then_some((due, *timer))
         };
         let mut timers: Vec<_> = self.queue.iter().filter_map(as_pending_timer).collect();
-        timers.cold_sort_by_key(|(due, _)| *due);
+        timers.sort_by_key(|(due, _)| *due);
         timers
     }
 }

@@ -8,7 +8,6 @@ use super::host::QueuedInput;
 use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::{WordHasher, absorb};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::node::wire::Payload;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
@@ -81,7 +80,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
 /// Sorts messages by the time of sending. It is not generic, so that the sort is compiled once.
 fn sort_by_sending(messages: &mut [(Envelope, &dyn Payload)]) {
-    messages.cold_sort_by_key(|(Envelope { src, dst, sent }, _)| (*sent, *src, *dst));
+    messages.sort_by_key(|(Envelope { src, dst, sent }, _)| (*sent, *src, *dst));
 }
 
 /// Returns the number of messages that the network carries.

@@ -7,7 +7,6 @@
 
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -102,7 +101,7 @@ impl<'a> LostValueTraces<'a> {
     ///
     /// Values missing from the most nodes come first. Explanations that repeat an earlier reason come last.
     pub fn explain_losses(mut self, faults: &[Fault]) -> Vec<String> {
-        self.histories.cold_sort_by_key(|history| std::cmp::Reverse(history.lacking_nodes().count()));
+        self.histories.sort_by_key(|history| std::cmp::Reverse(history.lacking_nodes().count()));
         let mut seen_reasons = Vec::new();
         let mut distinct = Vec::new();
         let mut repeats = Vec::new();
@@ -160,7 +159,7 @@ impl ValueHistory<'_> {
     fn last_drops(&self) -> Vec<DroppedMessage> {
         let mut drops: Vec<_> =
             self.unreached_nodes().filter_map(|node| self.state(node).last_drop).collect();
-        drops.cold_sort_by_key(|dropped| (dropped.time, dropped.envelope.dst));
+        drops.sort_by_key(|dropped| (dropped.time, dropped.envelope.dst));
         drops
     }
 

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::base::value::ValueSizes;
 use crate::node::inspection::InspectedState;
@@ -94,7 +93,7 @@ impl<'a> Traffic<'a> {
     pub fn finish(self) -> ByteTotals {
         let mut kinds: Vec<_> =
             self.kinds.into_iter().map(|(kind, (count, bytes))| (kind, count, bytes)).collect();
-        kinds.cold_sort_by(|(a, _, a_bytes), (b, _, b_bytes)| b_bytes.cmp(a_bytes).then(a.cmp(b)));
+        kinds.sort_by(|(a, _, a_bytes), (b, _, b_bytes)| b_bytes.cmp(a_bytes).then(a.cmp(b)));
         ByteTotals {
             sent: self.nodes.iter().map(|node| node.sent).sum(),
             busiest: self.nodes.iter().map(|node| node.sent + node.received).max().unwrap_or(0),

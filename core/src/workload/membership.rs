@@ -11,7 +11,6 @@ use super::{
 };
 use crate::base::id::{Members, abbreviate_nodes};
 use crate::base::rng::Key;
-use crate::base::sort::ColdSort as _;
 
 mod agreement;
 mod beliefs;
@@ -59,7 +58,7 @@ impl Workload for Membership {
         let mut operations =
             config.load.draw(members, clients, key, |_| (Request::Members, ReadOrWrite::Reads));
         operations.extend(config.draw_leaves(members, key));
-        operations.cold_sort_by_key(|operation| operation.at);
+        operations.sort_by_key(|operation| operation.at);
         operations
     }
 

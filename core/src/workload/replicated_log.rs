@@ -17,7 +17,6 @@ use super::{
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::rounded::format_time;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::base::time::Time;
 
@@ -130,7 +129,7 @@ fn list_commits(history: &[Proposal], events: &[(Time, NodeId, Event)]) -> Vec<C
         }
     }
     commits.extend(history.iter().filter_map(to_commit));
-    commits.cold_sort_by_key(|commit| commit.at);
+    commits.sort_by_key(|commit| commit.at);
     commits
 }
 

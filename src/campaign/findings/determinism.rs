@@ -2,7 +2,6 @@
 
 use serde_json::Value;
 
-use crate::base::sort::ColdSort as _;
 use crate::campaign::difference::{Difference, find_first_difference, temp_folder};
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::failure::Failure;
@@ -153,7 +152,7 @@ fn sort_recursively(value: &mut Value) {
             elements.iter_mut().for_each(sort_recursively);
             let mut by_text: Vec<_> =
                 elements.drain(..).map(|element| (element.to_string(), element)).collect();
-            by_text.cold_sort_by(|(a, _), (b, _)| a.cmp(b));
+            by_text.sort_by(|(a, _), (b, _)| a.cmp(b));
             elements.extend(by_text.into_iter().map(|(_, element)| element));
         }
         Value::Object(fields) => {

@@ -8,7 +8,6 @@ use rumormill_core::internal::{FaultTiming, ProgramFault, is_crash_state};
 use super::pauses::{end_of, extend_storm, is_outage};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::deviations::{Deviation, InjectionPointId, InjectionTarget, Late, NodeOutage, Sent, When};
@@ -154,7 +153,7 @@ pub(super) fn list_places(
     };
     let mut points: Vec<InjectionPointId> =
         points.iter().map(|point| point.decided).filter(is_alike).collect();
-    points.cold_sort_by_key(|point| {
+    points.sort_by_key(|point| {
         (point.what != saved.what, distance(point.at, expected_at), point.nth.abs_diff(saved.nth))
     });
     points.into_iter().map(|point| move_deviation(deviation, point)).collect()

@@ -3,8 +3,6 @@
 //! Most failures show in a short run, so those come first.
 //! Later runs are longer, so that less of their cost is the boot.
 
-use crate::base::sort::ColdSort as _;
-
 /// The number of seeds after which the deal begins again with its shortest runs.
 /// It is round, like the seeds at which people and shards begin.
 pub(crate) const SEEDS_PER_CYCLE: u64 = 100;
@@ -78,7 +76,7 @@ impl Deal {
                 |run: u64| ((2 * run + u64::from(!openers.contains(&index))) << 32) / u64::from(*share);
             runs.extend((0..SEEDS_PER_CYCLE).map(|run| (to_time(run), index)));
         }
-        runs.cold_sort_by_key(|run| *run);
+        runs.sort_by_key(|run| *run);
         Deal(runs.into_iter().take(SEEDS_PER_CYCLE as usize).map(|(_, index)| index).collect())
     }
 
@@ -91,7 +89,7 @@ impl Deal {
         let Some(third) = counts.iter().position(|count| *count == 2) else { return self };
 
         let mut later = Vec::from_iter(self.0.drain(third..).zip(&counts[third..]));
-        later.cold_sort_by_key(|(_, count)| **count > 0);
+        later.sort_by_key(|(_, count)| **count > 0);
         self.0.extend(later.into_iter().map(|(strategy, _)| strategy));
         self
     }

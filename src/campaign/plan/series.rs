@@ -7,7 +7,6 @@ use rumormill_core::internal::{KindRow, count_restarts};
 use super::placement::place_around_faults;
 use super::{Basis, PlannedRun};
 use crate::base::rng::{Key, Stream};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::run::Protocol;
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
@@ -82,7 +81,7 @@ impl PlannedRun {
 
     /// Lets drawn faults take the place of the nemesis.
     pub(in crate::campaign) fn replace_nemesis(&mut self, mut faults: Vec<Fault>) {
-        faults.cold_sort_by_key(|fault| fault.at);
+        faults.sort_by_key(|fault| fault.at);
         self.drawn_count = faults.len();
         self.scenario.faults.extend(faults);
         self.scenario.nemesis = None;

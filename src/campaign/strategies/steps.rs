@@ -14,7 +14,6 @@ use rumormill_core::internal::script::{
 
 use super::acknowledgements;
 use crate::base::rng::{Key, Stream};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Span;
 use crate::campaign::plan::deal::{Size, Turn};
 use crate::campaign::plan::planner::{Planner, TimedScenario};
@@ -173,14 +172,14 @@ impl Sweep {
 
         // If a run is out of time, it does not always omit the same pairs, and it omits the best ones last.
         stream.shuffle(&mut own);
-        own.cold_sort_by_key(|pair| !(pair.uses_disk && pair.fault.is_outage()));
+        own.sort_by_key(|pair| !(pair.uses_disk && pair.fault.is_outage()));
         [own, spare].concat()
     }
 
     /// Returns each outage once, in the order in which they end runs: first the crashes at steps on a disk.
     fn list_last_outages(&self) -> Vec<Pair> {
         let mut pairs = self.outages.clone();
-        pairs.cold_sort_by_key(|pair| (!pair.uses_disk, pair.fault != StepFault::Crash));
+        pairs.sort_by_key(|pair| (!pair.uses_disk, pair.fault != StepFault::Crash));
         let mut seen = BTreeSet::new();
         pairs.retain(|pair| seen.insert((pair.fault, pair.to_names(&self.tasks))));
         pairs

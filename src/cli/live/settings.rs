@@ -7,7 +7,6 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use crate::base::hash::hash_of;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Span;
 use crate::campaign::findings::save::{self, format_with_program, sanitize_file_name};
 use crate::cli::shell_word;
@@ -178,7 +177,7 @@ type Steps = (Vec<String>, String);
 /// Returns `steps` in ascending order, with `initial` among them.
 fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, mut steps: Vec<T>) -> Steps {
     steps.push(initial);
-    steps.cold_sort_by(|a, b| a.partial_cmp(b).expect("JSON has no NaN"));
+    steps.sort_by(|a, b| a.partial_cmp(b).expect("JSON has no NaN"));
     steps.dedup();
     (steps.iter().map(T::to_string).collect(), initial.to_string())
 }

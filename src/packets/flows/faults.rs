@@ -8,7 +8,6 @@ use super::steps::Steps;
 use super::to_lane;
 use crate::base::hash::IndexSet;
 use crate::base::id::{NodeId, NodeSet};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::sim::fault::FaultKind;
 
@@ -62,7 +61,7 @@ impl Steps<'_> {
     pub(in crate::packets) fn find_faults<'c>(&self, candidates: &[&'c Candidate]) -> Vec<&'c Candidate> {
         let mut hits: Vec<Hit<'c>> =
             candidates.iter().filter_map(|candidate| Hit::new(self.analysis, candidate)).collect();
-        hits.cold_sort_by_key(|hit| hit.candidate.position);
+        hits.sort_by_key(|hit| hit.candidate.position);
         let calls = self.calls.iter().map(|index| &self.flows.calls[*index]);
         let mut found = IndexSet::default();
 

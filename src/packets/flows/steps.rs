@@ -9,7 +9,6 @@ use super::{Flows, to_lane};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::rounded::TimeFormat;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::packets::connections::message::{Effect, OK, Protocol};
 use crate::sim::PacketHost;
@@ -90,7 +89,7 @@ impl<'a> Steps<'a> {
         steps.calls.sort_unstable();
 
         steps.list = steps.calls.iter().flat_map(|index| steps.to_steps(*index)).collect();
-        steps.list.cold_sort_by_key(|step| (step.place, step.at, step.leg.passage.serial));
+        steps.list.sort_by_key(|step| (step.place, step.at, step.leg.passage.serial));
         for flow in flows.suspects.iter() {
             steps.add_request(flow);
         }
@@ -101,7 +100,7 @@ impl<'a> Steps<'a> {
         let suspects = &self.flows.suspects;
         let mut main: Vec<(Need, usize)> =
             suspects.main.iter().flat_map(|flow| self.list_calls(*flow)).collect();
-        main.cold_sort_by_key(|(need, _)| *need);
+        main.sort_by_key(|(need, _)| *need);
         let mut forwards = main.split_off(main.partition_point(|(need, _)| *need < Need::Forwards));
         for (_, call) in main {
             if !self.take(&[call], max_rows) {
@@ -116,7 +115,7 @@ impl<'a> Steps<'a> {
             if self.take(&all, max_rows) {
                 forwards.extend(forwarded);
             } else if suspects.related.first() == Some(flow) {
-                calls.cold_sort_by_key(|(need, _)| *need);
+                calls.sort_by_key(|(need, _)| *need);
                 calls.retain(|(_, call)| !self.take(&[*call], max_rows));
                 self.left_out.extend(calls.into_iter().map(|(_, call)| call));
             }

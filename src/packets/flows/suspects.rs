@@ -13,7 +13,6 @@ use super::calls::Call;
 use super::owners::Source;
 use super::{Flows, to_lane};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::packets::connections::message::Effect;
 
@@ -380,7 +379,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
             *sign >= Sign::Remains || !is_explained || (*sign == Sign::Overlaps && is_unlike)
         });
         let distance = |flow: usize| suspects.main.iter().map(|main| main.abs_diff(flow)).min();
-        signs.cold_sort_by_key(|(flow, sign)| (Reverse(*sign), distance(*flow)));
+        signs.sort_by_key(|(flow, sign)| (Reverse(*sign), distance(*flow)));
 
         let mut related = IndexSet::default();
         let mut counts: IndexMap<u64, usize> = IndexMap::default();

@@ -6,7 +6,6 @@
 
 use super::{LINE_HEIGHT, MAX_LINE_CHARS, add_paragraph, describe_origin, describe_outcome};
 use super::{draw_lines, draw_row, wrap};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_count, truncate_chars};
 use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
@@ -210,7 +209,7 @@ impl OrdinalAxis {
             events.push(((end_of(operation).unwrap_or(Time::MAX), operation.index), 1));
         }
         // The sort is stable, so a request stays before an answer of the same instant.
-        events.cold_sort_by_key(|(event, _)| *event);
+        events.sort_by_key(|(event, _)| *event);
         let mut steps = Vec::new();
         let mut position = 0;
         for (_, distance_to_next) in &events {

@@ -7,7 +7,6 @@
 use std::fmt::Write as _;
 
 use super::{Anchor, Label, PercentOfWidth, SvgElement, WIDTH, class_attribute, escaped};
-use crate::base::sort::ColdSort as _;
 
 /// Vertical shifts in pixels, tried in this order for the label of a dot (CSS class "name").
 const NAME_SHIFTS: [i32; 5] = [0, 26, -13, 39, 52];
@@ -116,7 +115,7 @@ fn place_labels(
     [width, height]: [u32; 2],
 ) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
-    order.cold_sort_by_key(|index| priority(&labels[*index].0.class));
+    order.sort_by_key(|index| priority(&labels[*index].0.class));
     let mut offsets: Vec<LabelOffset> = vec![None; labels.len()];
     let mut occupied: Vec<Rect> = Vec::new();
     for index in order {

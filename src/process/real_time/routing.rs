@@ -8,7 +8,6 @@ use super::host::WriteOutcome;
 use super::services::ServiceMessage;
 use super::{Runner, RunnerEvent};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::process::Body;
 use crate::process::line::Address;
@@ -211,7 +210,7 @@ impl Runner<'_> {
                 messages.push((message.envelope, &message.body));
             }
         });
-        messages.cold_sort_by_key(|(envelope, _)| (envelope.sent, envelope.src, envelope.dst));
+        messages.sort_by_key(|(envelope, _)| (envelope.sent, envelope.src, envelope.dst));
         for (envelope, body) in messages {
             self.observer.see(now, &TraceEvent::Drop(envelope, Cause::UnderWay, body));
         }

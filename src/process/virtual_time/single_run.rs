@@ -33,7 +33,6 @@ use super::storm::MessageStormLimit;
 use super::verdict::Findings;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Reseed;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::deployment::REQUESTS;
@@ -676,7 +675,7 @@ impl Simulated {
         let with_disk = self.list_outages_with_disk(sim);
         let mut wipes = sim.wipes().to_vec();
         wipes.extend(sim.crashes().iter().filter(|crash| !with_disk.contains(crash)));
-        wipes.cold_sort_by_key(|(node, time)| (*time, *node));
+        wipes.sort_by_key(|(node, time)| (*time, *node));
         wipes
     }
 }

@@ -11,7 +11,6 @@ use super::failure::{
 use super::pass::warning_rows;
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_count, truncate_chars};
 use crate::history::{Clock, Counts, History, Judgement, Place, WorkloadKind};
 use crate::report::json::{ProblemEvidence, problem_evidence};
@@ -245,7 +244,7 @@ impl HistoryReport<'_> {
             let mark = if Some(cited) == offending { " ✗" } else { "" };
             places.extend(self.place_of(cited).map(|place| (place, format!("{place}{mark}"))));
         }
-        places.cold_sort();
+        places.sort();
         (!places.is_empty())
             .then(|| Row::text("in the file", &join_facts(places.iter().map(|(_, text)| text))))
     }

@@ -5,7 +5,6 @@ use std::cmp::Reverse;
 use super::known::{NOTHING_TO_JUDGE, add_entry};
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
@@ -186,7 +185,7 @@ fn count_recoveries(reach: &Reach) -> String {
 fn list_rows(result: &HuntResult) -> Vec<Row> {
     let reach = &result.reached;
     let mut faults = Vec::from_iter(&reach.faults);
-    faults.cold_sort_by_key(|(_, count)| Reverse(**count));
+    faults.sort_by_key(|(_, count)| Reverse(**count));
     let faults: Vec<String> = faults
         .iter()
         .map(|(group, count)| format!("{count} {}", group.names()[usize::from(**count != 1)]))

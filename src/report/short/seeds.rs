@@ -8,7 +8,6 @@ use rumormill_core::internal::describe_untried_paths;
 use super::known::NOTHING_TO_JUDGE;
 use super::pass::Pass;
 use super::{describe_cost, describe_subject, format_figure};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::format_count;
 use crate::report::network;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
@@ -57,7 +56,7 @@ impl SeedResults {
             let effect = NETWORK_EFFECTS.iter().find(|(name, _)| name == figure && count > 0);
             counts.extend(effect.map(|(_, name)| (*name, count)));
         }
-        counts.cold_sort_by_key(|(_, count)| Reverse(*count));
+        counts.sort_by_key(|(_, count)| Reverse(*count));
         let mut facts = Vec::new();
         for kinds in counts.chunk_by(|a, b| a.1 == b.1) {
             let names = kinds.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");

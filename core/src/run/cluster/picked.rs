@@ -4,7 +4,6 @@
 //! of the scenario, and the run so far is repeated with it. The message has not arrived, so no node can tell.
 
 use super::{Cluster, InFlight, NANOSECOND};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
 use crate::sim::Envelope;
@@ -248,7 +247,7 @@ fn list_arrivals(fates: &[Fate]) -> Vec<(Time, usize)> {
             arrivals.push((*due, copy));
         }
     }
-    arrivals.cold_sort();
+    arrivals.sort();
     arrivals
 }
 

@@ -10,7 +10,6 @@ use super::costly_times::without_idle_time;
 use super::earlier::advance_faults;
 use super::episode::{Extent, to_episode};
 use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{AimedFault, Fault, FaultKind};
@@ -156,7 +155,7 @@ fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
 fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scenario> {
     let operations = scenario.operations.as_deref()?;
     let mut by_time = Vec::from_iter(0..operations.len());
-    by_time.cold_sort_by_key(|index| operations[*index].at);
+    by_time.sort_by_key(|index| operations[*index].at);
     let mut kept = BTreeSet::from_iter(clues.operations.iter().copied());
     let edges =
         Vec::from_iter(scenario.faults.iter().flat_map(|fault| [Some(fault.at), end_of(fault)]).flatten());

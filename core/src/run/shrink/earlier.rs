@@ -5,7 +5,6 @@
 //! all seem to be needed.
 
 use super::times::{cut_at, load_start, storm_end};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::sim::step::Step;
@@ -23,7 +22,7 @@ pub(super) fn advance_faults(
     skipped: usize,
 ) -> Option<Scenario> {
     let mut kept = scenario.faults.clone();
-    kept.cold_sort_by_key(|fault| fault.at);
+    kept.sort_by_key(|fault| fault.at);
     let moved = kept.split_off(kept.len().checked_sub(count)?);
     let start = moved.first()?.at;
 

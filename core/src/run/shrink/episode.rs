@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use super::aims::{Candidate, Counting};
 use super::clues::Clues;
 use super::times::{cut_at, end_of, load_start, map_times, round_up};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::{Fault, FaultKind};
@@ -116,7 +115,7 @@ fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
 fn list_sent_before(scenario: &Scenario, time: Time) -> Vec<usize> {
     let operations = scenario.operations.as_deref().unwrap_or_default();
     let mut indices = Vec::from_iter((0..operations.len()).filter(|index| operations[*index].at < time));
-    indices.cold_sort_by_key(|index| std::cmp::Reverse(operations[*index].at));
+    indices.sort_by_key(|index| std::cmp::Reverse(operations[*index].at));
     indices
 }
 
@@ -145,7 +144,7 @@ fn select_faults(
     let (mut selected, mut later): (Vec<&Fault>, Vec<&Fault>) =
         scenario.faults.iter().partition(is_concurrent);
     later.retain(|fault| fault.at > suspect_at);
-    later.cold_sort_by_key(|fault| fault.at);
+    later.sort_by_key(|fault| fault.at);
 
     if selected.iter().all(|fault| fault.at <= suspect_at) && !later.is_empty() {
         selected.push(later.remove(0));

@@ -12,7 +12,6 @@ use super::times::{
 };
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::scenario::groups::nodes_without_clients;
 use crate::scenario::{ExplicitOperation, Scenario};
@@ -222,7 +221,7 @@ impl Setting {
                     propose(&|copy| {
                         let operations = copy.operations.get_or_insert_default();
                         operations[index].at = start;
-                        operations.cold_sort_by_key(|operation| operation.at);
+                        operations.sort_by_key(|operation| operation.at);
                     });
                 }
             }
@@ -416,7 +415,7 @@ fn narrow_to_requests(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
         periods.extend([(round_down(time, 1), end), (fault.at, round_up(time, 1))]);
     }
     periods.retain(|(from, until)| *from >= fault.at && until.since(*from) < end.since(fault.at));
-    periods.cold_sort_by_key(|(from, until)| (until.since(*from), *from));
+    periods.sort_by_key(|(from, until)| (until.since(*from), *from));
     periods.dedup();
     let to_fault = |(at, until): (Time, Time)| Fault { at, lasts: Some(until.since(at)), ..fault.clone() };
     periods.into_iter().map(to_fault).collect()

@@ -10,7 +10,6 @@ use super::Summary;
 use super::masking::Unmasked;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -247,7 +246,7 @@ impl<'a> CitationResolver<'a> {
             }
         }
         // Of two references to one operation, the first counts.
-        references.cold_sort_by_key(|reference| reference.invoked);
+        references.sort_by_key(|reference| reference.invoked);
         references.dedup_by_key(|reference| reference.invoked);
         let mut cited = Vec::new();
         for Reference { invoked, role, outcome_text } in references {

@@ -14,7 +14,6 @@ use super::{DiskFault, DrawnPartition, Fault, FaultKind, Skew};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::{Chance, Rate};
 use crate::base::rng::{Key, Stream};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Offset, Span, Time};
 use crate::sim::network::{Latency, LinkOverride, Profile};
 
@@ -297,7 +296,7 @@ impl Nemesis {
                 at = at + lasts + stream.span(Span::from_nanos(1), max_delay);
             }
         }
-        faults.cold_sort_by_key(|fault| fault.at);
+        faults.sort_by_key(|fault| fault.at);
         faults
     }
 }

@@ -1,7 +1,6 @@
 //! The starts and ends of all faults, sorted by time.
 
 use super::{Fault, FaultKind};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 
 /// The start or the end of a fault. `fault` is the fault's index in the schedule.
@@ -70,6 +69,6 @@ pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTrans
         }
     }
     transitions
-        .cold_sort_by_key(|transition| std::cmp::Reverse((transition.at, transition.kind, transition.fault)));
+        .sort_by_key(|transition| std::cmp::Reverse((transition.at, transition.kind, transition.fault)));
     transitions
 }

@@ -11,7 +11,6 @@ use super::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::base::hash::IndexSet;
 use crate::base::id::Members;
 use crate::base::rng::{Key, Stream};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::sim::network::Profile;
 use crate::sim::reactive::rules::Effect;
@@ -89,7 +88,7 @@ impl Nemesis {
                 members,
                 stream,
             ));
-            faults.cold_sort_by_key(|fault| fault.at);
+            faults.sort_by_key(|fault| fault.at);
         }
         faults
     }
@@ -116,7 +115,7 @@ impl Nemesis {
                 faults.extend(self.draw_series(kind, fault_window, members, kind_stream));
             }
         }
-        faults.cold_sort_by_key(|fault| fault.at);
+        faults.sort_by_key(|fault| fault.at);
         faults
     }
 

@@ -6,7 +6,6 @@ use std::ops::Range;
 
 use super::{Clients, Step, StepEvent, StepFinder, TaskClass};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::Fault;
 use crate::sim::fault::table::KindRow;
@@ -82,7 +81,7 @@ impl StepLog<'_> {
             repetitions.first()
         } else {
             repetitions.retain(|steps| steps.iter().any(|step| matches!(step.event, StepEvent::Response(_))));
-            repetitions.cold_sort_by_key(Vec::len);
+            repetitions.sort_by_key(Vec::len);
             repetitions.get(repetitions.len() / 2)
         };
         let steps = chosen.into_iter().flatten().map(|step| (*step, self.finder.kind_of(step).to_owned()));

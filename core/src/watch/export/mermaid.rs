@@ -6,7 +6,6 @@ use std::fmt::Write as _;
 
 use crate::base::hash::IndexSet;
 use crate::base::id::{ClientId, NodeId};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_count, truncate_chars};
 use crate::base::time::Time;
 use crate::sim::{Envelope, TraceEvent};
@@ -171,8 +170,8 @@ impl Diagram {
         let mut text = String::from("sequenceDiagram\n");
         let mut clients: Vec<_> = self.clients.iter().collect();
         let mut nodes: Vec<_> = self.nodes.iter().collect();
-        clients.cold_sort();
-        nodes.cold_sort();
+        clients.sort();
+        nodes.sort();
         let mut names: Vec<String> = clients.iter().map(ToString::to_string).collect();
         nodes.iter().for_each(|node| names.push(node.to_string()));
         names.iter().for_each(|name| _ = writeln!(text, "  participant {name}"));

@@ -11,7 +11,6 @@ use serde_json::{Value as Json, json};
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
 use crate::node::wire::Payload;
@@ -73,7 +72,7 @@ fn to_micros(time: Time) -> f64 {
 
 fn sorted<'a, K: Copy + Ord + 'a>(keys: impl Iterator<Item = &'a K>) -> Vec<K> {
     let mut keys: Vec<K> = keys.copied().collect();
-    keys.cold_sort();
+    keys.sort();
     keys
 }
 

@@ -2,7 +2,6 @@
 
 use super::{DiskAfterCrash, DroppedMessage, LostValueTraces, ValueHistory};
 use crate::base::id::{Members, NodeId};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::sim::fault::FaultKind;
@@ -49,7 +48,7 @@ impl ValueHistory<'_> {
         for &(time, node, _) in recording.shown.iter().filter(|(.., returned)| *returned == value) {
             sightings.push((time, node, ValueSighting::InRead));
         }
-        sightings.cold_sort_by_key(|(time, ..)| *time);
+        sightings.sort_by_key(|(time, ..)| *time);
         let mut changes = recording.lives.iter().peekable();
         for (time, node, sighting) in sightings {
             while let Some(&(time, node, change)) = changes.next_if(|(changed_at, ..)| *changed_at <= time) {

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::texts::truncate;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 
 /// Maximum number of log lines in a recording, not counting one earlier line for each node.
@@ -49,7 +48,7 @@ impl LastLogLines {
     /// Returns the lines in order, and the number of lines that were left out.
     pub(super) fn finish(self) -> (Vec<RecordedLine>, u64) {
         let mut earlier: Vec<_> = self.earlier.into_values().collect();
-        earlier.cold_sort_by_key(|(number, _)| *number);
+        earlier.sort_by_key(|(number, _)| *number);
         let lines: Vec<_> = earlier.into_iter().map(|(_, line)| line).chain(self.recent).collect();
         let left_out = self.count - lines.len() as u64;
         (lines, left_out)

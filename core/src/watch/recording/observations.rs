@@ -5,7 +5,6 @@ use std::ops::Range;
 
 use super::{Lifecycle, Recording};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::EventCollector;
@@ -38,7 +37,7 @@ impl Observations {
                 pauses.iter().find(|(node, period)| *node == update.node && period.contains(&update.at));
             arrivals.push((pause.map_or(update.at, |(_, period)| period.end), update.node, update.value));
         }
-        arrivals.cold_sort_by_key(|(time, ..)| *time);
+        arrivals.sort_by_key(|(time, ..)| *time);
         let last_arrival = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
         let sent_after = recording.messages.iter().filter(|message| message.passage.sent > last_arrival);
         let has_readable_messages = new_values().any(|update| update.message.is_some());

@@ -7,7 +7,6 @@
 use super::{Lifecycle, Outcome, Recording, UpdateKind};
 use crate::base::bit_set::BitSet;
 use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::workload::time_to_all::{Arrivals, Uptimes};
 
@@ -84,7 +83,7 @@ impl Spread {
         let mut tracker = HolderTracker::new(recording, members, values, grace);
         tracker.replay(recording);
         let HolderTracker { values, missing, mut stale, .. } = tracker;
-        stale.cold_sort_by_key(|period| (period.from, period.node));
+        stale.sort_by_key(|period| (period.from, period.node));
         Spread { values, patience: grace, missing, stale, regions: Vec::new() }
     }
 
@@ -179,7 +178,7 @@ impl HolderTracker<'_> {
                 value.acknowledged.map(|time| time + grace).filter(|time| *time <= recording.ended);
             changes.extend(overdue_at.map(|time| (time, PendingChange::BecomesOverdue(index))));
         }
-        changes.cold_sort_by_key(|(time, _)| std::cmp::Reverse(*time));
+        changes.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
         HolderTracker {
             members,
             holders: vec![BitSet::default(); values.len()],

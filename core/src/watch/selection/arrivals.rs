@@ -8,7 +8,6 @@ use super::labels::Content;
 use super::mentions::Written;
 use super::timeline::{Event, Fate};
 use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 
 /// Returns the positions of the first arrivals, and then of the first copies that were dropped before them.
@@ -21,7 +20,7 @@ pub(super) fn find_arrivals(analysis: &Analysis<'_>, followed: &[Written]) -> Ve
     let writes = followed.iter().enumerate().take(super::MAX_FOLLOWED_VALUES);
     let mut positions: Vec<usize> =
         writes.flat_map(|(index, written)| follow(analysis, index, written.since)).collect();
-    positions.cold_sort_by_key(|position| match entries[*position].event {
+    positions.sort_by_key(|position| match entries[*position].event {
         Event::Message(envelope, fate) => {
             (fate != Fate::Delivered, focus.nodes.first() != Some(&envelope.dst))
         }

@@ -8,7 +8,6 @@ use super::repeats::Series;
 use super::timeline::{Entry, Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::sim::fault::FaultKind;
 
@@ -59,7 +58,7 @@ pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
             _ => {}
         }
     }
-    candidates.cold_sort_by_key(|candidate| candidate.position);
+    candidates.sort_by_key(|candidate| candidate.position);
     candidates
 }
 

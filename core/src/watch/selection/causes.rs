@@ -14,7 +14,6 @@ use super::steps::{Influence, Step, Steps};
 use super::timeline::{Event, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 
 /// Maximum number of steps that are visited.
 const MAX_STEPS: usize = 200;
@@ -67,7 +66,7 @@ pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> 
         }
     }
     events.retain(|(distance, _)| *distance <= MAX_DISTANCE);
-    events.cold_sort_by_key(|(distance, _)| *distance);
+    events.sort_by_key(|(distance, _)| *distance);
     events.into_iter().map(|(_, position)| position).collect()
 }
 

@@ -8,7 +8,6 @@ use super::event_kind::EventKind;
 use super::labels::Labeller;
 use crate::base::hash::{IndexMap, hash_of};
 use crate::base::json_difference::{Difference, DifferenceKind, find_differences};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_count, truncate_chars};
 
 /// Maximum number of changes that are kept of one handler.
@@ -109,7 +108,7 @@ fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
 /// Returns the changes of one handler in one text. If they are many, it names those that are rare in the run.
 pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize>) -> String {
     let mut rarest = Vec::from_iter(0..changes.len());
-    rarest.cold_sort_by_key(|index| counts.get(&changes[*index].kind).copied());
+    rarest.sort_by_key(|index| counts.get(&changes[*index].kind).copied());
     let mut length = 0;
     let fitting = rarest.iter().take_while(|index| {
         length += changes[**index].text.chars().count();

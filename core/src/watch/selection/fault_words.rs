@@ -2,7 +2,6 @@
 
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::{Chance, Rate};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::truncate_chars;
 use crate::base::time::Offset;
 use crate::sim::deviations::Deviation;
@@ -124,7 +123,7 @@ fn describe_partition(groups: &[Group], cluster: &[NodeId]) -> String {
         cluster.iter().copied().filter(belongs).collect()
     };
     let mut sides: Vec<Vec<NodeId>> = groups.iter().map(members).filter(|side| !side.is_empty()).collect();
-    sides.cold_sort_by_key(Vec::len);
+    sides.sort_by_key(Vec::len);
     let set = |side: &Vec<NodeId>| NodeSet::from_nodes(side.iter().copied());
     match &sides[..] {
         [small, large] if small.len() + large.len() == cluster.len() && small.len() == 1 => {

@@ -10,7 +10,6 @@ use super::rows::describe_fate;
 use super::steps::Step;
 use super::timeline::{Event, Life, Note, Timeline};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
 
@@ -52,7 +51,7 @@ impl Timeline {
         let analysis = Analysis::new(&part, &focus);
         let link = |(index, step): (usize, &Step)| {
             let mut causes = list_causes(&analysis.steps, index);
-            causes.cold_sort_by_key(|(_, length)| *length);
+            causes.sort_by_key(|(_, length)| *length);
             causes.truncate(MAX_CAUSES);
             let to_operation = |effect: &usize| match analysis.entries[*effect].event {
                 Event::Ends { operation, .. } => Some(operation),

@@ -13,7 +13,6 @@ use super::texts::Text;
 use super::timeline::{Entry, Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 
 /// A stream needs this many events before a number in it can count as always changing.
@@ -67,7 +66,7 @@ impl Repeats {
                 }
             }
         }
-        parts.cold_sort_by_key(|series| series.position);
+        parts.sort_by_key(|series| series.position);
         self.series = parts;
         self.next.retain(|_, next| !firsts.contains(next));
     }
@@ -123,7 +122,7 @@ pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>)
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
         split_stream(analysis, positions, restarts, landmarks, &mut repeats);
     }
-    repeats.series.cold_sort_by_key(|series| series.position);
+    repeats.series.sort_by_key(|series| series.position);
     repeats
 }
 

@@ -20,7 +20,6 @@ use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rounded::{TimeFormat, format_span};
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_count, format_thousands, printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Activity, FaultKind};
@@ -119,7 +118,7 @@ fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidat
         }
     }
     items.retain(|item| !calls.replaced.contains(&item.position));
-    items.cold_sort_by_key(|item| item.position);
+    items.sort_by_key(|item| item.position);
     for index in 1..items.len() {
         if is_immediate_answer(analysis, items[index]) {
             // The handler has answered before the messages that it sent have arrived.

@@ -14,7 +14,6 @@ use super::labels::Content;
 use super::log_lines::{is_loud, is_noise};
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::IndexMap;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 
 mod disks;
@@ -84,7 +83,7 @@ fn in_turns<'a>(lists: impl IntoIterator<Item = List<'a>>) -> List<'a> {
     // This function is not generic, so it is compiled once.
     fn interleave(lists: Vec<List<'_>>) -> List<'_> {
         let mut items: Vec<_> = lists.into_iter().flat_map(|list| list.into_iter().enumerate()).collect();
-        items.cold_sort_by_key(|(turn, _)| *turn);
+        items.sort_by_key(|(turn, _)| *turn);
         items.into_iter().map(|(_, candidate)| candidate).collect()
     }
     interleave(lists.into_iter().collect())
@@ -356,7 +355,7 @@ impl<'a> Rules<'a> {
             events.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
         };
         let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
-        carriers.cold_sort_by_key(|candidate| {
+        carriers.sort_by_key(|candidate| {
             (!is_to_offender(candidate), !is_dropped(candidate), self.novelty(candidate).is_none())
         });
 
@@ -376,7 +375,7 @@ impl<'a> Rules<'a> {
         });
         let mut kinds = group_by(lines, |candidate| self.analysis.texts.at(candidate.position).kind);
         kinds.retain(|kind| kind.len() <= FEW * self.analysis.cluster.len());
-        kinds.cold_sort_by_key(Vec::len);
+        kinds.sort_by_key(Vec::len);
         in_turns(kinds)
     }
 

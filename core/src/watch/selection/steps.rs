@@ -11,7 +11,6 @@ use super::repeats::Series;
 use super::timeline::{Event, Fate, Life, Note, Outcome};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::workload::ReadOrWrite;
 
@@ -228,7 +227,7 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
     }
 
     let mut steps = Vec::from_iter(steps.into_values());
-    steps.cold_sort_by_key(|step| step.at);
+    steps.sort_by_key(|step| step.at);
     steps
 }
 

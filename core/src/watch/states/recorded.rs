@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::LastStates;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::escape_invisible;
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
@@ -72,7 +71,7 @@ impl RecordedStates {
     /// Returns the states in the order of time.
     pub fn to_list(&self) -> Vec<&RecordedState> {
         let mut states: Vec<_> = self.earlier.values().collect();
-        states.cold_sort_by_key(|state| state.at);
+        states.sort_by_key(|state| state.at);
         states.extend(&self.recent);
         states
     }

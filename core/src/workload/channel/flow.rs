@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Config, Event, Events, Sending, message_of};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Citation, Outcome, Problem, RunContext};
@@ -30,7 +29,7 @@ pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec
     changes.extend(
         context.crashes.iter().chain(context.wipes).map(|(node, at)| (*at, *node, Event::Disconnected)),
     );
-    changes.cold_sort_by_key(|(at, ..)| *at);
+    changes.sort_by_key(|(at, ..)| *at);
 
     let mut connections = Vec::new();
     let mut open = Some(Connection { start: None, end: None });
@@ -100,7 +99,7 @@ impl<'a> Flow<'a> {
         let sent = BTreeMap::from_iter(requests.map(|entry| (message_of(entry).id, entry)));
         let mut accepted = Vec::from_iter(sent.values().copied());
         accepted.retain(|entry| is_accepted(entry) && connection.contains(entry.invoked.at));
-        accepted.cold_sort_by_key(|entry| entry.completed);
+        accepted.sort_by_key(|entry| entry.completed);
         Flow {
             config,
             context,

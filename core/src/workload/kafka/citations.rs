@@ -3,7 +3,6 @@
 use super::log::KeyLog;
 use super::rules::{Finding, LogAnomaly};
 use super::{Entries, Entry, Request, Response, key_to_value, max_offset, polled_messages};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::workload::{Citation, Outcome};
 
@@ -66,7 +65,7 @@ impl<'a> KeyOperations<'a> {
     fn cite_placements(&self, placements: [(usize, Option<i64>); 2]) -> Citation {
         let mut sightings: Vec<&Entry> =
             placements.into_iter().filter_map(|(index, offset)| self.sighting(index, offset?)).collect();
-        sightings.cold_sort_by_key(|operation| operation.completed);
+        sightings.sort_by_key(|operation| operation.completed);
         let citation = sightings.pop().map_or_else(Citation::default, |last| Citation::of(last.invoked));
         citation.with_all(sightings.iter().map(|operation| operation.invoked))
     }

@@ -13,7 +13,6 @@ use super::rules::{Finding, LogAnomaly, find_violations, missing_messages};
 use super::{Entry, Request, committed, polled_messages};
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::validity::strict_verdict;
 use crate::workload::{Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Times, Verdict};
@@ -96,7 +95,7 @@ impl<'a> StrictFindings<'a> {
         run_context: &RunContext<'_>,
     ) -> Vec<Problem> {
         let mut findings = self.findings.clone();
-        findings.cold_sort_by_key(|finding| finding.kind);
+        findings.sort_by_key(|finding| finding.kind);
         let mut problems = Vec::new();
         let mut lost_writes = IndexSet::default();
         for finding in findings {
@@ -130,7 +129,7 @@ impl<'a> FinalPolls<'a> {
     fn new(history: &'a [Entry], logs: &KeyLogs<'a>, run_context: &RunContext<'_>) -> FinalPolls<'a> {
         let is_final_poll = |op: &&Entry| op.phase == Phase::Final && polled_messages(op).is_some();
         let mut polls: Vec<&Entry> = history.iter().filter(is_final_poll).collect();
-        polls.cold_sort_by_key(|poll| poll.node);
+        polls.sort_by_key(|poll| poll.node);
         let mut behind = Vec::new();
         for node_polls in polls.chunk_by(|a, b| a.node == b.node) {
             let missing = missing_messages(node_polls, logs);

@@ -9,7 +9,6 @@ use super::log::{KeyLog, KeyLogs};
 use super::rules::{CountsIn, Finding, LogAnomaly, is_graph_empty};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::validity::Validity;
@@ -144,7 +143,7 @@ impl Figures {
             finding.counts_in.includes_maelstrom() && finding.kind != LogAnomaly::Invented
         };
         let mut findings: Vec<&Finding<'_>> = findings.iter().filter(is_reported).collect();
-        findings.cold_sort_by_key(|finding| finding.kind.name());
+        findings.sort_by_key(|finding| finding.kind.name());
         let mut error_types = Vec::new();
         let mut unseen = None;
         let mut errors_by_kind = IndexMap::default();
@@ -219,7 +218,7 @@ impl ErrorsOfKind {
 impl Unseen {
     /// Groups the unseen messages by key, in ascending order. `end` is the time of the last completion.
     fn new(mut findings: Vec<&Finding<'_>>, logs: &KeyLogs<'_>, end: Time) -> Unseen {
-        findings.cold_sort_by_key(|finding| finding.key);
+        findings.sort_by_key(|finding| finding.key);
         let mut counts = IndexMap::default();
         let mut messages = IndexMap::default();
         for same_key in findings.chunk_by(|a, b| a.key == b.key) {

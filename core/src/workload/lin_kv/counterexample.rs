@@ -5,7 +5,6 @@
 //! then added. This module creates no text.
 
 use super::register::{Certainty, Linearization, NULL, Op, search};
-use crate::base::sort::ColdSort as _;
 
 /// Maximum number of steps of each search.
 /// If a search gives up, the result keeps an operation that might be unnecessary.
@@ -19,7 +18,7 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
         |op: &Op| op.certainty == Certainty::Definite && op.ended.is_some_and(|ended| ended < end);
     let mut candidates: Vec<usize> = (0..ops.len()).filter(|index| is_candidate(&ops[*index])).collect();
     // Start with the operations that ended last, because they are closest to the contradiction.
-    candidates.cold_sort_by_key(|index| std::cmp::Reverse(ops[*index].ended));
+    candidates.sort_by_key(|index| std::cmp::Reverse(ops[*index].ended));
     let contradicts = |kept: &[usize], extra: &[usize]| is_contradictory(ops, &[kept, extra].concat(), end);
     // Exponential search for a prefix of `candidates` that already contradicts the failing operation.
     let powers_of_two = std::iter::successors(Some(1), |len| Some(len * 2));
@@ -79,7 +78,7 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
             conflict.extend(writers.max_by_key(|writer| ops[*writer].ended.unwrap_or(u64::MAX)));
         }
     }
-    conflict.cold_sort_by_key(|index| ops[*index].invoked);
+    conflict.sort_by_key(|index| ops[*index].invoked);
     conflict
 }
 

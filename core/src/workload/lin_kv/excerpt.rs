@@ -6,7 +6,6 @@
 
 use super::register::{Certainty, Linearization, Op, RegisterAction, search};
 use crate::base::hash::IndexSet;
-use crate::base::sort::ColdSort as _;
 
 /// The numbers of ends in the excerpts that are tried.
 const EXCERPT_ENDS: [usize; 5] = [16, 64, 256, 1_024, 4_096];
@@ -81,6 +80,6 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
             excerpt.push((index, Op { action: RegisterAction::Write(value), ..optional(op, Some(ended)) }));
         }
     }
-    excerpt.cold_sort_by_key(|(_, op)| op.invoked);
+    excerpt.sort_by_key(|(_, op)| op.invoked);
     excerpt
 }

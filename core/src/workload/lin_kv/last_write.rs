@@ -1,7 +1,6 @@
 //! Judges a register that is read only once, after all writes. It knows neither keys nor requests.
 
 use super::register::{Certainty, Linearization, NULL, Op, RegisterAction, search};
-use crate::base::sort::ColdSort as _;
 use crate::workload::HistoryIndex;
 
 /// Budget of the search, in steps.
@@ -32,7 +31,7 @@ pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
         certainty: if write.acknowledged.is_some() { Certainty::Definite } else { Certainty::Indeterminate },
     };
     let mut ops = Vec::from_iter((0..).zip(writes).map(to_op));
-    ops.cold_sort_by_key(|op| op.invoked);
+    ops.sort_by_key(|op| op.invoked);
 
     let end = ops.iter().map(|op| op.ended.unwrap_or(op.invoked)).max().unwrap_or_default();
     ops.push(Op {

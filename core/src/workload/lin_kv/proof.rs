@@ -4,7 +4,6 @@
 use super::keys::KeyHistory;
 use super::register::{Linearization, NULL, longest_order, search};
 use super::{Request, Response};
-use crate::base::sort::ColdSort as _;
 use crate::workload::evidence::{LinearizabilityProof, OrderStep, Proof};
 use crate::workload::linearizability::select_shown;
 use crate::workload::{Citation, Entry, HistoryIndex, Outcome};
@@ -48,7 +47,7 @@ fn decisive_rejections(
     let end = failing.completed;
     let mut late = rejected.to_vec();
     late.retain(|entry| entry.invoked < end && end < entry.completed);
-    late.cold_sort_by_key(|entry| entry.completed);
+    late.sort_by_key(|entry| entry.completed);
     let is_legal_if_open = |open: &[&Entry<Request, Response>]| {
         let is_known = |entry: &&&Entry<Request, Response>| {
             entry.invoked < end && (entry.completed <= end || !matches!(entry.outcome, Outcome::Fail(_)))

@@ -7,7 +7,6 @@ use std::ops::Range;
 
 use super::{Listed, Log, Membership, Request, Response};
 use crate::base::id::{Members, NodeId};
-use crate::base::sort::ColdSort as _;
 use crate::base::time::Time;
 use crate::workload::fault_period::FaultPeriod;
 use crate::workload::{EntryOf, Outcome, Phase};
@@ -35,7 +34,7 @@ pub(super) struct NodeLiveness<'a> {
 
 /// Sorts absences by node and time, and merges the absences of a node that overlap or touch.
 fn merge_absences(mut absences: Vec<Absence>) -> Vec<Absence> {
-    absences.cold_sort_by_key(|absence| (absence.node, absence.from));
+    absences.sort_by_key(|absence| (absence.node, absence.from));
     let mut merged: Vec<Absence> = Vec::new();
     for absence in absences {
         match merged.last_mut().filter(|last| last.node == absence.node && absence.from <= last.to) {

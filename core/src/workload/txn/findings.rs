@@ -7,7 +7,6 @@ use super::graph::Graph;
 use super::history::Transaction;
 use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::Model;
-use crate::base::sort::ColdSort as _;
 use crate::workload::evidence::{CycleProof, DependencyEdge, DependencyKind};
 
 /// All anomalies of a history.
@@ -44,7 +43,7 @@ impl TxnFindings {
                 });
             }
         }
-        anomalies.cold_sort_by_key(|anomaly| (anomaly.kind, anomaly.txns.len()));
+        anomalies.sort_by_key(|anomaly| (anomaly.kind, anomaly.txns.len()));
         let has_link = !evidence.links.is_empty() || evidence.has_self_link;
         TxnFindings { anomalies, is_graph_empty: !has_link && !graph.timelines.has_edges() }
     }

@@ -11,7 +11,6 @@ use rumormill_core::internal::script::{
 use super::pairs::Aim;
 use crate::base::id::NodeId;
 use crate::base::rng::Stream;
-use crate::base::sort::ColdSort as _;
 use crate::campaign::strategies::restarts::to_action_line;
 use crate::workload::ReadOrWrite;
 
@@ -73,7 +72,7 @@ fn list_storing_roles(aim: &Aim<'_>, tasks: &[UsualTask]) -> Vec<Vec<NodeId>> {
 /// Without any write, the faults come at once.
 fn list_acknowledgements(tasks: &[UsualTask]) -> Vec<Cue> {
     let mut tasks = Vec::from_iter(tasks);
-    tasks.cold_sort_by_key(|task| !task.steps.iter().any(|(step, _)| step.uses_disk()));
+    tasks.sort_by_key(|task| !task.steps.iter().any(|(step, _)| step.uses_disk()));
 
     let mut cues = Vec::new();
     for task in tasks {

@@ -8,7 +8,6 @@ use serde_json::Value;
 
 use super::Examiner;
 use crate::base::hash::IndexSet;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::printable;
 use crate::deployment::Check;
 use crate::process::servers::writes::{Write, list_writes};
@@ -76,6 +75,6 @@ impl Examiner<'_, '_> {
 
 fn list_kinds(writes: &[Write]) -> Vec<String> {
     let mut kinds = Vec::from_iter(IndexSet::from_iter(writes.iter().map(|write| write.kind.clone())));
-    kinds.cold_sort();
+    kinds.sort();
     kinds
 }

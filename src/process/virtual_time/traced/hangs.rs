@@ -9,7 +9,6 @@ use rumormill_linux::{Blocker, FIRST_CLIENT_HOST, Peer, Place, Runtime, Waiter, 
 use super::TracedMachines;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::sort::ColdSort as _;
 use crate::base::text::{format_count, printable};
 use crate::base::time::{Span, Time};
 use crate::process::Body;
@@ -128,7 +127,7 @@ impl TracedMachines {
                 counted.push((weight, waiter));
             }
         }
-        counted.cold_sort_by_key(|(weight, waiter)| (*weight, find_start(waiter)));
+        counted.sort_by_key(|(weight, waiter)| (*weight, find_start(waiter)));
         if counted.first().is_some_and(|(weight, _)| *weight != Weight::Doubtful) {
             counted.retain(|(weight, _)| *weight != Weight::Doubtful);
         }

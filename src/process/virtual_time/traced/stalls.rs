@@ -9,7 +9,6 @@ use rumormill_linux::StallPace;
 
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
-use crate::base::sort::ColdSort as _;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Fault, FaultKind};
 
@@ -43,7 +42,7 @@ impl NodeStalls {
                 periods.push(Period { time: start..end, one_in: stall.one_in, longest: stall.longest });
             }
         }
-        periods.cold_sort_by_key(|period| period.time.start);
+        periods.sort_by_key(|period| period.time.start);
         let key = Key::new(seed, "stall").with(node.0.into());
         NodeStalls { key, periods, begun_count: 0, active: Vec::new() }
     }

@@ -2,7 +2,6 @@
 //! then reads of that which was lost.
 
 use super::{List, Rules, group_by, is_file};
-use crate::base::sort::ColdSort as _;
 use crate::watch::selection::analysis::Analysis;
 use crate::watch::selection::candidates::{Candidate, Subject};
 use crate::watch::selection::contrast::FEW;
@@ -31,7 +30,7 @@ pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<
     });
 
     let mut last: List<'a> = kinds.into_iter().map(|kind| kind[0]).collect();
-    last.cold_sort_by_key(|operation| {
+    last.sort_by_key(|operation| {
         let entry = rules.entry(operation);
         let is_read = reads.iter().any(|read| entry.paths.contains(&entries[*read].paths[0]));
         (!is_read, !entry.is_on_file_of(losses))
