@@ -179,9 +179,10 @@ impl Args {
     /// faults.
     fn base_scenario(&self, loaded: &LoadedScenario<'_>, scenario: &Scenario) -> Scenario {
         let protocol = loaded.protocol();
-        match self.as_drawn {
-            true => explicit(protocol, &Scenario { deviations: Vec::new(), ..scenario.clone() }),
-            false => base(protocol, scenario),
+        if self.as_drawn {
+            explicit(protocol, &Scenario { deviations: Vec::new(), ..scenario.clone() })
+        } else {
+            base(protocol, scenario)
         }
     }
 }

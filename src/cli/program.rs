@@ -194,9 +194,12 @@ fn list_commands(program: &SavedProgram) -> impl Iterator<Item = (&'static str, 
 
 /// Returns the options that run a program in virtual time, as words of a command line.
 pub(super) fn to_words(program: &SavedProgram) -> Vec<String> {
-    let with_value = |(option, value): (&str, &str)| match value.starts_with('-') {
-        true => vec![format!("{option}={value}")],
-        false => vec![option.to_owned(), value.to_owned()],
+    let with_value = |(option, value): (&str, &str)| {
+        if value.starts_with('-') {
+            vec![format!("{option}={value}")]
+        } else {
+            vec![option.to_owned(), value.to_owned()]
+        }
     };
     let mut words = match (program.system.as_deref(), &program.client) {
         (Some(HERE), _) => Vec::new(),

@@ -301,9 +301,10 @@ fn run_files(
     for result in results {
         suite.add(result.case);
     }
-    match regression.retester.interrupt.is_set() {
-        true => Err(regression.retester.interrupt.to_failure("")),
-        false => Ok(exit_code),
+    if regression.retester.interrupt.is_set() {
+        Err(regression.retester.interrupt.to_failure(""))
+    } else {
+        Ok(exit_code)
     }
 }
 

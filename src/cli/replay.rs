@@ -197,9 +197,10 @@ fn compare_with_trace(
         print(out, &format!("{}: every event the same\n", trace.display()))?;
         return Ok((summary, false));
     };
-    let engine_note = match engine == ENGINE {
-        true => String::new(),
-        false => format!(" (theirs is from engine {engine}, ours from engine {ENGINE})"),
+    let engine_note = if engine == ENGINE {
+        String::new()
+    } else {
+        format!(" (theirs is from engine {engine}, ours from engine {ENGINE})")
     };
     let path = trace.display();
     let number = difference.event_number;

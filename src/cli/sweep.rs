@@ -330,9 +330,10 @@ fn run_remaining(
     let takes_turns = args.may_shorten_seeds();
     let point_count = points.len() as u64;
     let run = |number: u64| {
-        let (point_index, seed_index) = match takes_turns {
-            true => (number % point_count, number / point_count),
-            false => (number / seeds_per_point, number % seeds_per_point),
+        let (point_index, seed_index) = if takes_turns {
+            (number % point_count, number / point_count)
+        } else {
+            (number / seeds_per_point, number % seeds_per_point)
         };
         let point_index = point_index as usize;
         let started_at = now();

@@ -125,13 +125,13 @@ pub(super) struct Args {
 
 /// Lists `--seed` with the other options for seeds: `test` has no scenario file whose seed it would replace.
 fn describe_seed(arg: clap::Arg) -> clap::Arg {
-    match arg.get_id() == "seed" {
-        true => arg
-            .help("Run a single seed (default: 0)")
+    if arg.get_id() == "seed" {
+        arg.help("Run a single seed (default: 0)")
             .help_heading(SEEDS)
             .display_order(0)
-            .conflicts_with("seeds"),
-        false => arg,
+            .conflicts_with("seeds")
+    } else {
+        arg
     }
 }
 
@@ -152,9 +152,10 @@ impl Args {
         } else if terminal.is_verbose() {
             Some(report.text(terminal.colours))
         } else {
-            let hint = match self.program.system.is_some() && self.scenario.faults.nemesis.is_empty() {
-                true => Row::text("next", "`hunt` in place of `test` adds faults, and searches for failures"),
-                false => Row::text("more", "add --verbose for all figures, or --html FILE to see the run"),
+            let hint = if self.program.system.is_some() && self.scenario.faults.nemesis.is_empty() {
+                Row::text("next", "`hunt` in place of `test` adds faults, and searches for failures")
+            } else {
+                Row::text("more", "add --verbose for all figures, or --html FILE to see the run")
             };
             report.is_plain_pass().then(|| report.pass_text(terminal, now() - started_at, Vec::new(), hint))
         }

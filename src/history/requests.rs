@@ -244,10 +244,13 @@ pub(super) fn describe_possible_keys(operations: &[Operation]) -> Option<&'stati
 /// Returns whether all updates and all results of reads are pairs, and the second part of each such result is
 /// as expected.
 fn are_all_pairs(operations: &[Operation], is_result: fn(&str) -> bool) -> bool {
-    operations.iter().all(|operation| match is_read(operation) {
-        true => result_of(operation)
-            .is_none_or(|json| split_pair(json).is_some_and(|(_, value)| is_result(value))),
-        false => operation.argument.as_deref().and_then(split_pair).is_some() || is_flat_cas(operation),
+    operations.iter().all(|operation| {
+        if is_read(operation) {
+            result_of(operation)
+                .is_none_or(|json| split_pair(json).is_some_and(|(_, value)| is_result(value)))
+        } else {
+            operation.argument.as_deref().and_then(split_pair).is_some() || is_flat_cas(operation)
+        }
     })
 }
 

@@ -297,9 +297,10 @@ pub(super) fn cost_chart(
     drawing.paths(0, COST_HEIGHT, &[("each", &whiskers), ("median", &front_line), ("range", &error_bars)]);
     for (CostPoint { name, cost, latency, meets_requirements, .. }, (x, y)) in points.iter().zip(&positions) {
         let tooltip = format!("{name}. {}. {}.", cost.tooltip(cost_column), latency.tooltip(latency_column));
-        match meets_requirements {
-            true => drawing.dot(*x, *y, "", &tooltip, ""),
-            false => drawing.cross(*x, *y, &tooltip),
+        if meets_requirements {
+            drawing.dot(*x, *y, "", &tooltip, "")
+        } else {
+            drawing.cross(*x, *y, &tooltip)
         }
     }
     // Label the cheapest choice first, then the rest of the front, then all others.
@@ -316,9 +317,10 @@ pub(super) fn cost_chart(
         let name = format!("{prefix}{}", shorten_label(name));
         // No mark lies below and to the left of the front, so the labels of the front go there.
         let (x, y) = positions[index];
-        match front.contains(&index) && x > 3_000 {
-            true => drawing.text(x - 130, y + 15, Anchor::End, class, &name),
-            false => drawing.text(x + 60, y.saturating_sub(8), Anchor::Start, class, &name),
+        if front.contains(&index) && x > 3_000 {
+            drawing.text(x - 130, y + 15, Anchor::End, class, &name)
+        } else {
+            drawing.text(x + 60, y.saturating_sub(8), Anchor::Start, class, &name)
         }
     }
     let y_title = y_scale.axis_title(&figure_label(&latency_column.name));
@@ -340,9 +342,10 @@ pub(super) fn rate_chart(rates: &[(String, Rate)]) -> Drawing {
         drawing.text(0, top + 11, Anchor::Start, "", &shorten_label(name));
         let class = if rate.estimate > 0.0 { "worst" } else { "before" };
         drawing.paths(top, ROW_HEIGHT, &[(class, &format!("M{} {y}H{}", x(rate.low), x(rate.high)))]);
-        match rate.estimate > 0.0 {
-            true => drawing.cross(x(rate.estimate), top + y, &format!("{name}: {rate}")),
-            false => drawing.dot(x(rate.estimate), top + y, "", &format!("{name}: {rate}"), ""),
+        if rate.estimate > 0.0 {
+            drawing.cross(x(rate.estimate), top + y, &format!("{name}: {rate}"))
+        } else {
+            drawing.dot(x(rate.estimate), top + y, "", &format!("{name}: {rate}"), "")
         }
     }
     with_axes(&drawing, "", "share of the runs that fail")

@@ -39,9 +39,10 @@ impl Scale {
     /// Returns the position of a number on an axis of this length.
     /// Numbers outside the scale are moved to its ends.
     pub fn position(&self, number: f64, length: u32) -> u32 {
-        let share = match self.is_log {
-            true => libm::log10(number.max(self.min) / self.min) / libm::log10(self.max / self.min),
-            false => (number - self.min) / (self.max - self.min),
+        let share = if self.is_log {
+            libm::log10(number.max(self.min) / self.min) / libm::log10(self.max / self.min)
+        } else {
+            (number - self.min) / (self.max - self.min)
         };
         (share.clamp(0.0, 1.0) * f64::from(length) + 0.5) as u32
     }

@@ -223,9 +223,10 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
             choices.push(CostPoint { name, cost, latency, meets_requirements, is_cheapest });
         }
     }
-    let error_bars = match choices.iter().any(|choice| choice.latency.interval.is_some()) {
-        true => "Error bars there show the 95 % confidence intervals of the medians.",
-        false => "Error bars need 6 seeds.",
+    let error_bars = if choices.iter().any(|choice| choice.latency.interval.is_some()) {
+        "Error bars there show the 95 % confidence intervals of the medians."
+    } else {
+        "Error bars need 6 seeds."
     };
     (choices.len() > 1 && findings.has_choices()).then(|| Chart {
         title: "Cost and latency".to_owned(),

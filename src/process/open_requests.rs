@@ -82,9 +82,10 @@ pub(super) fn describe_late_reply(
     is_disconnected: bool,
     body: &str,
 ) -> Violation {
-    let (kind, suffix) = match is_disconnected {
-        true => (ViolationKind::Late, ""),
-        false => (ViolationKind::LateButConnected, " and continue with another request"),
+    let (kind, suffix) = if is_disconnected {
+        (ViolationKind::Late, "")
+    } else {
+        (ViolationKind::LateButConnected, " and continue with another request")
     };
     let excerpt = shorten_line(body.as_bytes());
     let text = format!(

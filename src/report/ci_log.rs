@@ -17,9 +17,8 @@ pub(crate) fn escape_commands(text: &str) -> Cow<'_, str> {
     if !is_running_actions() {
         return Cow::Borrowed(text);
     }
-    let escape = |line: &str| match line.trim_start().starts_with("::") {
-        true => line.replacen(':', "\\u003a", 1),
-        false => line.to_owned(),
+    let escape = |line: &str| {
+        if line.trim_start().starts_with("::") { line.replacen(':', "\\u003a", 1) } else { line.to_owned() }
     };
     Cow::Owned(text.split_inclusive('\n').map(escape).collect::<String>().replace("##[", "##\\u005b"))
 }

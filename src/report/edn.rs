@@ -90,9 +90,10 @@ impl Edn {
             form => (None, form),
         };
         let elements = items.iter().map(convert_item).collect();
-        match SET_KEYS.contains(&key) {
-            true => Edn::Collection("#{", elements, "}"),
-            false => Edn::Collection("(", truncate(elements), ")"),
+        if SET_KEYS.contains(&key) {
+            Edn::Collection("#{", elements, "}")
+        } else {
+            Edn::Collection("(", truncate(elements), ")")
         }
     }
 

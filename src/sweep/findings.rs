@@ -100,9 +100,10 @@ impl Findings<'_> {
         let line = |verdict: &str, text: &str| paragraph(&format!("{verdict:<4}  {text}"), 6);
         // With varied settings some failures are expected, so the conclusion comes first and the verdict
         // second.
-        let mut text = match self.manifest.vary.is_empty() {
-            true => line(verdict, &answer) + &line("", &totals) + "\n",
-            false => paragraph(&answer, 0) + "\n" + &line(verdict, &totals) + "\n",
+        let mut text = if self.manifest.vary.is_empty() {
+            line(verdict, &answer) + &line("", &totals) + "\n"
+        } else {
+            paragraph(&answer, 0) + "\n" + &line(verdict, &totals) + "\n"
         };
         if survey.warned > 0 {
             let warned = survey.warned;

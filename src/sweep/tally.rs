@@ -92,9 +92,10 @@ impl SeedStats {
     pub fn add(&mut self, outcome: &SeedOutcome) {
         self.runs += 1;
         if let Some(reason) = &outcome.reason {
-            let (count, first) = match outcome.is_unknown {
-                true => (&mut self.unknown, &mut self.first_unknown),
-                false => (&mut self.failures, &mut self.first),
+            let (count, first) = if outcome.is_unknown {
+                (&mut self.unknown, &mut self.first_unknown)
+            } else {
+                (&mut self.failures, &mut self.first)
             };
             *count += 1;
             first.get_or_insert_with(|| (outcome.seed, reason.clone()));

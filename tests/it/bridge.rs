@@ -71,9 +71,10 @@ fn chi_square_z_score(counts: &[u64], expected: &[f64]) -> f64 {
     };
     for (count, share) in counts.iter().zip(expected) {
         let expected = share * total as f64;
-        match expected < 10.0 {
-            true => rare = (rare.0 + *count as f64, rare.1 + expected),
-            false => add(*count as f64, expected),
+        if expected < 10.0 {
+            rare = (rare.0 + *count as f64, rare.1 + expected)
+        } else {
+            add(*count as f64, expected)
         }
     }
     if rare.1 > 0.5 {

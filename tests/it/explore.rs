@@ -216,18 +216,20 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
             (false, false) => r#"{ "gossip": { "anti_entropy": null } }"#,
         };
         let more = format!(r#", "seed": {seed}, "settle": "100ms""#);
-        let (scenario, protocol) = match is_flood {
-            true => (small_scenario::<Flood>(nodes, protocol, &more), of::<Flood>()),
-            false => (small_scenario::<Gossip>(nodes, protocol, &more), of::<Gossip>()),
+        let (scenario, protocol) = if is_flood {
+            (small_scenario::<Flood>(nodes, protocol, &more), of::<Flood>())
+        } else {
+            (small_scenario::<Gossip>(nodes, protocol, &more), of::<Gossip>())
         };
         let mut scenario = base(protocol, &scenario);
         scenario.network.latency = rumormill::sim::network::Latency::Constant(Span::from_millis(latency));
         let until = Time::ZERO + Span::from_millis(120);
         let bounds = Bounds { until: Some(until), ..Bounds::new(2, [Kind::Lose]) };
         for deviations in 0..=2 {
-            let explored = match is_flood {
-                true => explored_runs::<Flood>(&scenario, &bounds, deviations),
-                false => explored_runs::<Gossip>(&scenario, &bounds, deviations),
+            let explored = if is_flood {
+                explored_runs::<Flood>(&scenario, &bounds, deviations)
+            } else {
+                explored_runs::<Gossip>(&scenario, &bounds, deviations)
             };
             let sets: BTreeSet<Vec<String>> = explored.iter().map(|set| sorted(set)).collect();
             assert_eq!(sets.len(), explored.len(), "seed {seed}: nothing is run twice");

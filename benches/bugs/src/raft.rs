@@ -227,9 +227,10 @@ impl Raft {
 
     fn vote(&mut self, candidate: NodeId, last_term: u64, length: usize, ctx: &mut Context<'_, Self>) {
         let own_length = self.disk.log.len();
-        let is_up_to_date = match self.has(Bug::VotesByLength) {
-            true => length >= own_length,
-            false => (last_term, length) >= (self.term_before(own_length), own_length),
+        let is_up_to_date = if self.has(Bug::VotesByLength) {
+            length >= own_length
+        } else {
+            (last_term, length) >= (self.term_before(own_length), own_length)
         };
         if is_up_to_date && self.disk.vote.is_none_or(|vote| vote == candidate) {
             self.disk.vote = Some(candidate);
@@ -267,9 +268,10 @@ impl Raft {
 
     fn append(&mut self, leader: NodeId, start: usize, entries: Vec<Entry>, ctx: &mut Context<'_, Self>) {
         let ack = Message::Appended { term: self.disk.term, length: start + entries.len() };
-        let known = match self.has(Bug::AlwaysTruncates) {
-            true => 0,
-            false => entries.iter().zip(&self.disk.log[start..]).take_while(|(new, old)| new == old).count(),
+        let known = if self.has(Bug::AlwaysTruncates) {
+            0
+        } else {
+            entries.iter().zip(&self.disk.log[start..]).take_while(|(new, old)| new == old).count()
         };
         if known == entries.len() {
             return ctx.send(leader, ack);

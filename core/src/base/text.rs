@@ -33,9 +33,10 @@ pub fn escape_invisible(text: &str) -> Cow<'_, str> {
 /// Prefixes an apostrophe if a spreadsheet would evaluate the field as a formula.
 pub fn csv_field(field: &str) -> String {
     let is_formula = field.starts_with(['=', '+', '-', '@', '\t', '\r']) && field.parse::<f64>().is_err();
-    match is_formula || field.contains(['"', ',', '\n', '\r']) {
-        true => format!("\"{}{}\"", if is_formula { "'" } else { "" }, field.replace('"', "\"\"")),
-        false => field.to_owned(),
+    if is_formula || field.contains(['"', ',', '\n', '\r']) {
+        format!("\"{}{}\"", if is_formula { "'" } else { "" }, field.replace('"', "\"\""))
+    } else {
+        field.to_owned()
     }
 }
 

@@ -65,10 +65,7 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
     let mut high = peer_count;
     while high - low > 1 {
         let middle = low + (high - low) / 2;
-        match miss(nodes, middle, rounds) <= max_miss {
-            true => high = middle,
-            false => low = middle,
-        }
+        if miss(nodes, middle, rounds) <= max_miss { high = middle } else { low = middle }
     }
     Ok(with_fanout(if miss(nodes, 0, rounds) <= max_miss { 0 } else { high }))
 }

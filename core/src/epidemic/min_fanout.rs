@@ -91,10 +91,7 @@ pub fn min_fanout_within(
     };
     while high - low > 1 {
         let middle = low + (high - low) / 2;
-        match search.reaches_target(middle)? {
-            true => high = middle,
-            false => low = middle,
-        }
+        if search.reaches_target(middle)? { high = middle } else { low = middle }
     }
     search.finish(high)
 }

@@ -283,9 +283,10 @@ impl Flood {
         let mut outbox = std::mem::take(&mut self.outbox);
         for peer in self.neighbours(ctx).iter() {
             let pending = self.pending.iter().filter(|(_, except)| *except != Some(peer));
-            let values: InlineList<Told> = match self.needs_all_values.contains(&peer) {
-                true => self.all_values().collect(),
-                false => pending.map(|(value, _)| value.clone()).collect(),
+            let values: InlineList<Told> = if self.needs_all_values.contains(&peer) {
+                self.all_values().collect()
+            } else {
+                pending.map(|(value, _)| value.clone()).collect()
             };
             if !values.is_empty() {
                 outbox.push((peer, values));

@@ -35,9 +35,10 @@ pub(super) fn explicit_without_run(protocol: &dyn Protocol, scenario: &Scenario)
 /// Returns the scenario to show an observer.
 /// A fault that reacts may be cut short, so only after a run is it known how long each lasts.
 pub fn with_fired_faults<'a>(scenario: &'a Scenario, summary: &Summary) -> Cow<'a, Scenario> {
-    match scenario.reacts() {
-        true => Cow::Owned(Scenario { faults: summary.faults.clone(), nemesis: None, ..scenario.clone() }),
-        false => Cow::Borrowed(scenario),
+    if scenario.reacts() {
+        Cow::Owned(Scenario { faults: summary.faults.clone(), nemesis: None, ..scenario.clone() })
+    } else {
+        Cow::Borrowed(scenario)
     }
 }
 

@@ -287,10 +287,8 @@ impl<'a> Explorer<'a> {
     ) {
         let all_change_state =
             all_change_state && next.changes_state && self.bounds.first == SearchOrder::Lineage;
-        let belongs_to_other_half = match search.only_state_changes {
-            true => !all_change_state,
-            false => all_change_state && remaining == 0,
-        };
+        let belongs_to_other_half =
+            if search.only_state_changes { !all_change_state } else { all_change_state && remaining == 0 };
         let was_stopped = !search.results.is_complete();
         if was_stopped || belongs_to_other_half {
             return;

@@ -123,9 +123,10 @@ pub(super) fn count_poll(node: &mut Node, id: ThreadId) -> Action {
     if let Some(deadline) = node.process(id).clock.throttle_deadline() {
         return node.scheduler.wait(id, WaitKind::Throttled, Some(deadline));
     }
-    match node.scheduler.thread(id).polls.count_poll() {
-        true => node.scheduler.wait(id, WaitKind::Throttled, Some(node.scheduler.now + THROTTLE_NANOS)),
-        false => node.scheduler.yield_to_others(id, Action::Continue),
+    if node.scheduler.thread(id).polls.count_poll() {
+        node.scheduler.wait(id, WaitKind::Throttled, Some(node.scheduler.now + THROTTLE_NANOS))
+    } else {
+        node.scheduler.yield_to_others(id, Action::Continue)
     }
 }
 

@@ -180,9 +180,8 @@ impl NodeSet {
 
     /// Formats each range, as "n3" or "n0..n11".
     fn range_names(&self) -> Vec<String> {
-        let name = |(first, last): &(NodeId, NodeId)| match first == last {
-            true => format!("{first:?}"),
-            false => format!("{first:?}..{last:?}"),
+        let name = |(first, last): &(NodeId, NodeId)| {
+            if first == last { format!("{first:?}") } else { format!("{first:?}..{last:?}") }
         };
         self.ranges.iter().map(name).collect()
     }

@@ -76,9 +76,10 @@ impl Failovers {
         for index in 0..stream.pick_one(&[2, 2, 3]) {
             let effect = Effect::Absence(stream.pick_one(&self.absences));
             // A chain may begin with a follower, which only has to miss a few writes.
-            lines.push(match index == 0 && stream.below(2) == 0 {
-                true => Line::new(Cue::End, effect, Target::Follower, self.draw_units(0.1, 0.6, stream)),
-                false => Line::new(Cue::End, effect, Target::Leader, self.draw_units(0.5, 1.2, stream)),
+            lines.push(if index == 0 && stream.below(2) == 0 {
+                Line::new(Cue::End, effect, Target::Follower, self.draw_units(0.1, 0.6, stream))
+            } else {
+                Line::new(Cue::End, effect, Target::Leader, self.draw_units(0.5, 1.2, stream))
             });
             // A node that stays restarts quickly, and then has only what it has stored.
             if let Some(outage) = outage

@@ -282,9 +282,10 @@ impl ClusterArgs {
     /// because TCP would drop no message.
     fn peer_to_peer_defaults(&self, workload: &str) -> Value {
         let nodes = self.nodes.unwrap_or(100);
-        let topology = match nodes > 2 * DIALLED_PEERS {
-            true => json!({ "random": { "outbound": DIALLED_PEERS, "inbound": 125 } }),
-            false => json!("total"),
+        let topology = if nodes > 2 * DIALLED_PEERS {
+            json!({ "random": { "outbound": DIALLED_PEERS, "inbound": 125 } })
+        } else {
+            json!("total")
         };
         let mut network = json!({ "bandwidth": { "node": "50Mbit/s", "queue": "1min" } });
         if self.latency.is_none() {

@@ -157,9 +157,10 @@ pub(super) fn explore_seeds(
     let interrupt = &budget.interrupt;
     let scope = ExploreScope { loaded, base, bounds, shard: None, engines, interrupt };
     counts.omissions = left_out::list(&scope, &counts.survived);
-    match budget.interrupt.is_set() && budget.is_expired.load(Ordering::Relaxed) {
-        true => Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided_count))),
-        false => Ok(counts),
+    if budget.interrupt.is_set() && budget.is_expired.load(Ordering::Relaxed) {
+        Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided_count)))
+    } else {
+        Ok(counts)
     }
 }
 

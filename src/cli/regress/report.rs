@@ -81,9 +81,10 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
     screen.verdict(verdict(results), &format_heading(results));
     screen.blank();
     let bad: Vec<&FileResult> = results.iter().filter(|result| result.case.outcome.is_bad()).collect();
-    let listed = match terminal.is_verbose() {
-        true => results.iter().collect(),
-        false => bad[..bad.len().min(MAX_LISTED_FILES)].to_vec(),
+    let listed = if terminal.is_verbose() {
+        results.iter().collect()
+    } else {
+        bad[..bad.len().min(MAX_LISTED_FILES)].to_vec()
     };
     let has_reports = terminal.is_verbose() || bad.len() == 1;
     let mut last_details = "";

@@ -63,9 +63,10 @@ pub(super) fn run(
 fn write_stdout(bytes: &[u8], terminal: Terminal, out: &mut dyn Write) -> Result<(), Failure> {
     let text = String::from_utf8_lossy(bytes);
     let escape_line = |line: &str| Vec::from_iter(line.split('\t').map(printable)).join("\t");
-    let escaped = match terminal.is_interactive {
-        true => Vec::from_iter(text.split('\n').map(escape_line)).join("\n"),
-        false => escape_commands(&text).to_string(),
+    let escaped = if terminal.is_interactive {
+        Vec::from_iter(text.split('\n').map(escape_line)).join("\n")
+    } else {
+        escape_commands(&text).to_string()
     };
     let result = out.write_all(if escaped == text { bytes } else { escaped.as_bytes() });
     ignore_closed_pipe(result.and_then(|()| out.flush())).map_err(|error| Failure::stdout(&error))

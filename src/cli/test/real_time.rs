@@ -267,9 +267,10 @@ impl RealTimeTest<'_> {
         ];
         let has_figure =
             |name: &str| self.loaded.registry_entry.figures.iter().any(|figure| figure.name == name);
-        let figures = match self.args.figures.is_empty() && has_figure("stable_latency_max") {
-            true => default_set_figures.map(str::to_owned).to_vec(),
-            false => self.args.figures.clone(),
+        let figures = if self.args.figures.is_empty() && has_figure("stable_latency_max") {
+            default_set_figures.map(str::to_owned).to_vec()
+        } else {
+            self.args.figures.clone()
         };
         let columns = &load::columns(&figures, self.loaded)?;
         let run_seed = |seed| {
@@ -327,9 +328,10 @@ impl RealTimeTest<'_> {
         seeds: Option<SeedsReport<'_>>,
         started_at: Instant,
     ) -> String {
-        let next = match report.has_crash() {
-            true => "add --log-stderr for all that the nodes write",
-            false => "add --virtual --shrink: in virtual time a run repeats exactly, and can be shrunk",
+        let next = if report.has_crash() {
+            "add --log-stderr for all that the nodes write"
+        } else {
+            "add --virtual --shrink: in virtual time a run repeats exactly, and can be shrunk"
         };
         let commands = vec![
             Row::command("rerun", &replay_command(self.loaded.subject(), report.seed())),

@@ -100,9 +100,10 @@ impl Clients {
 
     /// Returns the clocks of the host on which a client runs.
     fn read_client_clocks(&self, site: &Site, index: usize, now: Time) -> ClockReading {
-        match site.has_clients_on_nodes() {
-            true => site.run.read_clocks(self.list[index].node, now),
-            false => ClockReading::correct(now + site.run.boot_time.unwrap_or(Span::ZERO)),
+        if site.has_clients_on_nodes() {
+            site.run.read_clocks(self.list[index].node, now)
+        } else {
+            ClockReading::correct(now + site.run.boot_time.unwrap_or(Span::ZERO))
         }
     }
 

@@ -173,9 +173,10 @@ impl Clients {
         if let Some((node, (at, text))) =
             unanswered.iter().find_map(|node| Some((node, last_failures.get(node)?)))
         {
-            let advice = match successes.is_empty() {
-                true => self.advise_on_connecting(site, *node),
-                false => format!(". {}", site.timeline.patience.advise_on_recovery()),
+            let advice = if successes.is_empty() {
+                self.advise_on_connecting(site, *node)
+            } else {
+                format!(". {}", site.timeline.patience.advise_on_recovery())
             };
             let text = format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at));
             warnings.push((text, Concern::FailedFinalRequest));

@@ -232,9 +232,10 @@ fn check_bounds(
     let Some(name) = valid_bounds(&scenario.expect.bounds).map(|(name, _)| name).find(needs_events) else {
         return Ok(());
     };
-    let advice = match sized_values::FIGURES.contains(&name) {
-        true => "remove this bound, or give values a `size`, so that messages show them",
-        false => "remove this bound, or use another figure",
+    let advice = if sized_values::FIGURES.contains(&name) {
+        "remove this bound, or give values a `size`, so that messages show them"
+    } else {
+        "remove this bound, or use another figure"
     };
     let text = format!(
         "`{name}` cannot be measured for an external program, because only built-in nodes report the events behind it; {advice}"

@@ -88,9 +88,10 @@ fn lines<'a>(name: &str, arguments: impl Iterator<Item = &'a Arg>) -> Vec<Vec<St
             continue;
         }
         let several = usize::from(argument.get_num_args().is_some_and(|number| number.max_values() > 1));
-        match argument.is_last_set() {
-            true => add("--", 1 + several),
-            false => add("", before + 1 + several),
+        if argument.is_last_set() {
+            add("--", 1 + several)
+        } else {
+            add("", before + 1 + several)
         }
         before += 1;
     }

@@ -158,9 +158,10 @@ pub(super) fn refusal(entry: &str, found: &BTreeSet<String>) -> Option<String> {
         }
         None => entries_with_prefix(found, &format!("{begin} ")),
     };
-    match now.is_empty() {
-        true => Some("there is nothing of this name".to_owned()),
+    if now.is_empty() {
+        Some("there is nothing of this name".to_owned())
+    } else {
         // What was null may get a value of any type.
-        false => (end != "null").then(|| format!("now {}", now.join(", "))),
+        (end != "null").then(|| format!("now {}", now.join(", ")))
     }
 }

@@ -213,12 +213,10 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
     let there_are = siblings(schema, pointer);
     // Only the workload that the protocol serves is allowed, and only the figures of that workload.
     let is_workload = enclosing_schema(pointer) == "/properties/workload";
-    let all_allowed = match pointer.contains("/Expect/") || is_workload {
-        true => {
-            allowed.contains(right)
-                && allowed.iter().all(|it| it.contains("_within_") || there_are.contains(it))
-        }
-        false => allowed == there_are,
+    let all_allowed = if pointer.contains("/Expect/") || is_workload {
+        allowed.contains(right) && allowed.iter().all(|it| it.contains("_within_") || there_are.contains(it))
+    } else {
+        allowed == there_are
     };
     let fine = output.code == 65
         && output.stdout.is_empty()
@@ -316,10 +314,7 @@ impl<'a> Locator<'a> {
                 self.at += 1;
                 while !matches!(self.peek(), b'}' | b']') {
                     let begin = self.at;
-                    let key = match is_object {
-                        true => self.string().to_owned(),
-                        false => place.to_string(),
-                    };
+                    let key = if is_object { self.string().to_owned() } else { place.to_string() };
                     if is_object {
                         self.offsets.insert(Location::Key(below(&key)), begin);
                         self.skip(b':');

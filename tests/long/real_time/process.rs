@@ -568,9 +568,10 @@ fn no_process_outlives_an_interrupted_run() {
 fn child_processes_end_with_their_node() {
     let word = format!("3600.{}", std::process::id());
     // The second child leaves the process group and the session of the node. Only Linux can find it.
-    let script = match cfg!(target_os = "linux") {
-        true => format!("sleep {word} & setsid sleep {word} & cat > /dev/null"),
-        false => format!("sleep {word} & cat > /dev/null"),
+    let script = if cfg!(target_os = "linux") {
+        format!("sleep {word} & setsid sleep {word} & cat > /dev/null")
+    } else {
+        format!("sleep {word} & cat > /dev/null")
     };
     let test =
         ["test", "-w", "echo", "--node-count", "2", "--time-limit", "1", "--timeout", "0.2", "--settle", "0"];

@@ -174,9 +174,10 @@ impl Kernel {
             // are delivered).
             let row_start = |hits: usize| hits * (hits + 1) / 2;
             let p_joint = |hits: usize| self.hits_pmf[hits] * self.delivery_pmfs[row_start(hits) + arrived];
-            let probability = match self.loss > 0.0 {
-                false => self.hits_pmf[arrived],
-                true => (min_hits.max(arrived)..=max_hits).map(p_joint).sum(),
+            let probability = if self.loss > 0.0 {
+                (min_hits.max(arrived)..=max_hits).map(p_joint).sum()
+            } else {
+                self.hits_pmf[arrived]
             };
             if arrived <= row {
                 self.diagonals[arrived * self.row_count + row - arrived] = probability;

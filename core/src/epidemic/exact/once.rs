@@ -90,9 +90,10 @@ impl PushOnceChain {
             // is added m iterations before the end, so it gets the messages of exactly m senders.
             for uninformed_before in (uninformed + 1..self.nodes).rev() {
                 let mass = std::mem::take(&mut self.active[uninformed_before * self.nodes + uninformed]);
-                match mass < MIN_MASS {
-                    true => self.successors.dropped += mass,
-                    false => self.successors.add(uninformed, mass),
+                if mass < MIN_MASS {
+                    self.successors.dropped += mass
+                } else {
+                    self.successors.add(uninformed, mass)
                 }
                 if !self.successors.is_empty() {
                     self.batches.apply_full(&mut self.successors, budget)?;
@@ -111,9 +112,10 @@ impl PushOnceChain {
     fn store_successors(&mut self, uninformed: usize) {
         for remaining in self.successors.window() {
             let mass = self.successors.probability(remaining);
-            match remaining == uninformed || remaining == 0 {
-                true => self.absorbed.add(remaining, mass),
-                false => self.active[uninformed * self.nodes + remaining] = mass,
+            if remaining == uninformed || remaining == 0 {
+                self.absorbed.add(remaining, mass)
+            } else {
+                self.active[uninformed * self.nodes + remaining] = mass
             }
         }
         self.successors.clear();

@@ -81,9 +81,12 @@ impl Trajectory {
 pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
     // The probability that the last node is informed between two states. It equals both the rise of `p_all`
     // and the fall of `p_not_all`. Use whichever of the two is closer to 0, where floats are more precise.
-    let p_completes = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
-        true => pair[1].p_all - pair[0].p_all,
-        false => pair[0].p_not_all - pair[1].p_not_all,
+    let p_completes = |pair: &[SpreadState]| {
+        if pair[1].p_all < 0.5 {
+            pair[1].p_all - pair[0].p_all
+        } else {
+            pair[0].p_not_all - pair[1].p_not_all
+        }
     };
     let pmf: Vec<f64> = states.windows(2).map(|pair| p_completes(pair).max(0.0)).collect();
     let total: f64 = pmf.iter().sum();

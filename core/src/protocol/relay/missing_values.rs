@@ -102,9 +102,10 @@ impl Relay {
     /// Handles [`Timer::Heartbeat`]: queries the hub, or a random peer if this node has no hub.
     pub(super) fn query_after_silence(&mut self, ctx: &mut Context<'_, Relay>) {
         let mut targets = Vec::with_capacity(1);
-        match self.is_root(ctx) {
-            true => ctx.pick_peers(1, None, &mut targets),
-            false => targets.push(self.hub),
+        if self.is_root(ctx) {
+            ctx.pick_peers(1, None, &mut targets)
+        } else {
+            targets.push(self.hub)
         }
         ctx.set_timer(Timer::Heartbeat, self.silence_timeout);
         self.silence_timeout = MAX_SILENCE_TIMEOUT.min(self.silence_timeout + self.silence_timeout);

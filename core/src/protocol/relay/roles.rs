@@ -30,9 +30,10 @@ impl Relay {
     }
 
     pub(super) fn flush_targets(&self, ctx: &Context<'_, Relay>) -> Vec<NodeId> {
-        match self.is_root(ctx) {
-            true => ctx.nodes().iter().filter(|node| self.flushes_to(*node, ctx)).collect(),
-            false => self.known_peers_where(|node| self.flushes_to(node, ctx)),
+        if self.is_root(ctx) {
+            ctx.nodes().iter().filter(|node| self.flushes_to(*node, ctx)).collect()
+        } else {
+            self.known_peers_where(|node| self.flushes_to(node, ctx))
         }
     }
 
@@ -149,9 +150,10 @@ impl Relay {
         }
         // Values in `disseminated` have probably reached all nodes, so they are marked as sent.
         // The answers to the queries reveal any gaps.
-        let (receivers, include, flush_period) = match self.is_root(ctx) {
-            true => (self.flush_targets(ctx), Include::All, Some(self.config.period)),
-            false => (vec![hub], Include::Forwarded, None),
+        let (receivers, include, flush_period) = if self.is_root(ctx) {
+            (self.flush_targets(ctx), Include::All, Some(self.config.period))
+        } else {
+            (vec![hub], Include::Forwarded, None)
         };
         for node in receivers {
             self.peers.entry(node).or_default().sent.join(&self.disseminated);

@@ -159,9 +159,10 @@ impl Nemesis {
         let mut faults = Vec::new();
         while at < end {
             let lasts = draw_span(stream, mean_duration).min(end.since(at));
-            let fault = match may_crash_all {
-                true => FaultKind::Crash(draw_targets(members, stream)),
-                false => draw_kind(kind, members, stream),
+            let fault = if may_crash_all {
+                FaultKind::Crash(draw_targets(members, stream))
+            } else {
+                draw_kind(kind, members, stream)
             };
             faults.push(Fault { at, lasts: Some(lasts), fault });
             let follows_at_once = kind == NemesisKind::Stop && stream.below(2) == 0;

@@ -214,9 +214,10 @@ impl Reactor {
             return;
         };
         if now >= burst.end {
-            self.stage = match self.has_writes {
-                true => Stage::Recovering(IndexSet::default()),
-                false => Stage::Waiting(now + self.unit),
+            self.stage = if self.has_writes {
+                Stage::Recovering(IndexSet::default())
+            } else {
+                Stage::Waiting(now + self.unit)
             };
             return;
         }

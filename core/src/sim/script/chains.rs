@@ -93,9 +93,10 @@ impl Chains {
         // Even the shortest outage loses what was not synced, and the node is back before the others have
         // moved on.
         let is_quick = absence.is_outage() && stream.below(2) == 0;
-        let lasts = match is_quick {
-            true => draw_share(self.unit, 5, 11, stream),
-            false => draw_share(scale(self.unit, 1.5), 0, 3, stream),
+        let lasts = if is_quick {
+            draw_share(self.unit, 5, 11, stream)
+        } else {
+            draw_share(scale(self.unit, 1.5), 0, 3, stream)
         };
         Line::new(cue, Effect::Absence(absence), target, lasts)
     }

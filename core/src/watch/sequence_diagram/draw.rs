@@ -155,15 +155,14 @@ impl<'a> Layout<'a> {
             Shape::Arrows(_) | Shape::Marks(..) => Ink::Plain,
         };
         // Further lines are indented, so that they do not look like rows.
-        let mut texts = match width_of(&text) <= self.text_width {
-            true => vec![text],
-            false => {
-                // The row of a crash may say what was lost.
-                let is_crash = matches!(row.shape, Shape::Marks(Mark::Becomes(LaneState::Down), _));
-                let is_beside_calls = self.selection.has_clients && matches!(row.shape, Shape::Marks(..));
-                let lines = if is_beside_calls { self.row_lines.min(3) } else { self.row_lines };
-                wrap(&text, self.text_width - MARGIN, lines + usize::from(row.is_offending || is_crash))
-            }
+        let mut texts = if width_of(&text) <= self.text_width {
+            vec![text]
+        } else {
+            // The row of a crash may say what was lost.
+            let is_crash = matches!(row.shape, Shape::Marks(Mark::Becomes(LaneState::Down), _));
+            let is_beside_calls = self.selection.has_clients && matches!(row.shape, Shape::Marks(..));
+            let lines = if is_beside_calls { self.row_lines.min(3) } else { self.row_lines };
+            wrap(&text, self.text_width - MARGIN, lines + usize::from(row.is_offending || is_crash))
         };
         self.add_change(&mut texts, row);
         let mut lines = Vec::new();

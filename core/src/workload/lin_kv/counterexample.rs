@@ -35,10 +35,7 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
         let mut high = candidates.len();
         while high - low > 1 {
             let middle = usize::midpoint(low, high);
-            match contradicts(&conflict, &candidates[..middle]) {
-                true => high = middle,
-                false => low = middle,
-            }
+            if contradicts(&conflict, &candidates[..middle]) { high = middle } else { low = middle }
         }
         conflict.push(candidates[high - 1]);
         candidates.truncate(high - 1);

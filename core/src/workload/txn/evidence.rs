@@ -175,10 +175,7 @@ impl<'a> Evidence<'a> {
 
     /// Adds a dependency. If it leads from a transaction to itself, only sets `has_self_link`.
     pub(super) fn add_link(&mut self, link: TxnLink<'a>) {
-        match link.from == link.to {
-            true => self.has_self_link = true,
-            false => self.links.push(link),
-        }
+        if link.from == link.to { self.has_self_link = true } else { self.links.push(link) }
     }
 
     /// Adds the versions of a key whose order is open, if there are several.

@@ -8,11 +8,10 @@ use rumormill::rng::Key;
 /// after about a minute.
 pub fn two_nodes(phi: u32, secs: u32, fails: bool, seed: u64) -> String {
     let failure = Key::new(seed, "failure").stream().below(1_000);
-    let fault = match fails {
-        true => {
-            format!(r#"{{ "at": "{}ms", "for": "ever", "fault": {{ "crash": ["n0"] }} }}"#, 60_000 + failure)
-        }
-        false => String::new(),
+    let fault = if fails {
+        format!(r#"{{ "at": "{}ms", "for": "ever", "fault": {{ "crash": ["n0"] }} }}"#, 60_000 + failure)
+    } else {
+        String::new()
     };
     format!(
         r#"{{ "name": "late", "nodes": 2, "protocol": {{ "heartbeat": {{ "period": "1s", "phi": {phi} }} }},

@@ -174,9 +174,10 @@ fn long_history(count: usize, concurrency: u64, values: u64, unknown: u64, seed:
         if !is_unknown || stream.below(2) == 0 {
             current = action.apply(current).unwrap();
         }
-        match is_unknown {
-            true => Op { action, invoked, ended: None, certainty: Certainty::Indeterminate },
-            false => Op { action, invoked, ended: Some(ended), certainty: Certainty::Definite },
+        if is_unknown {
+            Op { action, invoked, ended: None, certainty: Certainty::Indeterminate }
+        } else {
+            Op { action, invoked, ended: Some(ended), certainty: Certainty::Definite }
         }
     };
     let mut ops: Vec<Op> = (0..count).map(op).collect();
@@ -188,10 +189,7 @@ fn long_history(count: usize, concurrency: u64, values: u64, unknown: u64, seed:
     }
     instants.sort_unstable();
     for (index, (_, i, is_end)) in instants.into_iter().enumerate() {
-        match is_end {
-            true => ops[i].ended = Some(index as u64),
-            false => ops[i].invoked = index as u64,
-        }
+        if is_end { ops[i].ended = Some(index as u64) } else { ops[i].invoked = index as u64 }
     }
     ops
 }

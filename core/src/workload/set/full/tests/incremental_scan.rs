@@ -51,10 +51,7 @@ proptest! {
                 SetMutation::ShowsTwice => extra[node].extend(sets[node].iter().next().cloned()),
                 SetMutation::Invents => extra[node].push(Value::from(1_000 + i as i64)),
             }
-            let list = match extra[node].is_empty() {
-                true => sets[node].list(),
-                false => sets[node].iter().chain(&extra[node]).cloned().collect(),
-            };
+            let list = if extra[node].is_empty() { sets[node].list() } else { sets[node].iter().chain(&extra[node]).cloned().collect() };
             responses.push((NodeId(node as u32), stamp(50 * i + 1), stamp(50 * i + 7 + 60 * delay), list));
         }
         let mut reads: Vec<Read<'_>> = Vec::new();
