@@ -305,7 +305,9 @@ mod tests {
         let interrupt = Interrupt::new();
         let mut out = Vec::new();
         let output = interrupt.run_with_output(&mut out, |mut lines| {
-            (0..50_000).for_each(|number| writeln!(lines, "{number}").unwrap());
+            for number in 0..50_000 {
+                writeln!(lines, "{number}").unwrap();
+            }
             lines.flush().unwrap();
             7
         });
@@ -341,7 +343,9 @@ mod tests {
     fn a_write_error_does_not_lose_the_result() {
         let interrupt = Interrupt::new();
         let output = interrupt.run_with_output(&mut &mut [0_u8; 3][..], |mut lines| {
-            (0..50_000).for_each(|number| writeln!(lines, "{number}").unwrap());
+            for number in 0..50_000 {
+                writeln!(lines, "{number}").unwrap();
+            }
             "done"
         });
         let WorkerOutput { result, write_result } = output.unwrap();

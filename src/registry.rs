@@ -286,7 +286,9 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
     figures.sort_by_key(|figure| figure.name);
     for pointer in ["/$defs/Expect", "/$defs/Expect/properties/storm"] {
         if let Some(bounds) = schema.pointer_mut(pointer) {
-            figures.iter().for_each(|figure| add_bound(bounds, figure));
+            for figure in figures.iter() {
+                add_bound(bounds, figure);
+            }
         }
     }
     schema["title"] = "A rumormill scenario".into();
@@ -315,8 +317,16 @@ fn allow_names(schema: &mut serde_json::Value) {
             let name = json!({ "description": "The name of a node, a region or a role.", "type": "string" });
             object.insert("anyOf".to_owned(), json!([id, name]));
         }
-        Value::Object(parts) => parts.values_mut().for_each(allow_names),
-        Value::Array(parts) => parts.iter_mut().for_each(allow_names),
+        Value::Object(parts) => {
+            for part in parts.values_mut() {
+                allow_names(part);
+            }
+        }
+        Value::Array(parts) => {
+            for part in parts {
+                allow_names(part);
+            }
+        }
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
     }
 }

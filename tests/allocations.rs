@@ -124,7 +124,9 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
         digest: String::new(),
         figures: [("msgs_per_value".to_owned(), Some(3.0))].into_iter().collect(),
     };
-    (0..points.len()).for_each(|point| survey.add(point, &run));
+    for point in 0..points.len() {
+        survey.add(point, &run);
+    }
     let scenario = &scenario;
     let command = String::new();
     let findings = Findings {

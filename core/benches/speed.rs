@@ -130,7 +130,9 @@ fn main() -> ExitCode {
     }
     if asked.names(GROWTH) || is_tiny() {
         println!("{:<10} {:>10} {:>9} {:>10} {:>11}", "nodes", "events", "ns each", "peak MB", "bytes/node");
-        GROWN.iter().for_each(|nodes| in_its_own_process(["--grown", &nodes.to_string()]));
+        for nodes in GROWN.iter() {
+            in_its_own_process(["--grown", &nodes.to_string()]);
+        }
     }
     if asked.names(INSTRUCTIONS) { in_instructions() } else { ExitCode::SUCCESS }
 }
@@ -138,7 +140,9 @@ fn main() -> ExitCode {
 /// Prints the table for these rows.
 fn table(rows: &[&str]) {
     println!("{:<20} {:>10} {:>9} {:>9} {:>6} {:>10}", "", "events", "ns each", "bare", "ratio", "peak MB");
-    rows.iter().for_each(|row| in_its_own_process(["--row", row]));
+    for row in rows.iter() {
+        in_its_own_process(["--row", row]);
+    }
 }
 
 /// Keeps all other cores busy with the baseline loop, which also competes for the caches.
@@ -365,7 +369,9 @@ fn hold(pending: u32) -> Row {
     let mut queue = Queue::new();
     let mut increment = increments.iter().cycle();
     let mut next = || *increment.next().expect("a cycle does not end");
-    (0..pending).for_each(|item| queue.push(Time::from_nanos(next()), item));
+    for item in 0..pending {
+        queue.push(Time::from_nanos(next()), item);
+    }
     let mut ours = |_| {
         let hold = || {
             for _ in 0..holds {

@@ -201,7 +201,9 @@ impl SocketTable {
     /// Restarts all timers, after virtual time has been reset to 0.
     pub(crate) fn reset_time(&mut self) {
         self.connections.reset_time();
-        self.name_server.delayed.iter_mut().for_each(|(due, _)| *due = 0);
+        for (due, _) in self.name_server.delayed.iter_mut() {
+            *due = 0;
+        }
     }
 
     /// Returns the addresses at which the program waits for connections or for the datagrams of any peer.

@@ -226,9 +226,13 @@ impl Tracer {
         const GRANULARITY_NANOS: u64 = 100_000_000;
         let now = (self.now() + 1).next_multiple_of(GRANULARITY_NANOS);
         self.advance_to(now);
-        self.node.processes.values_mut().for_each(|process| process.clock.rebase(now));
+        for process in self.node.processes.values_mut() {
+            process.clock.rebase(now);
+        }
         self.node.scheduler.reset_time();
-        self.sockets.iter_mut().for_each(SocketTable::reset_time);
+        for sockets in self.sockets.iter_mut() {
+            sockets.reset_time();
+        }
     }
 
     /// Returns the earliest deadline of a wait, a timer or a retransmission.
@@ -301,7 +305,9 @@ impl Tracer {
 
     /// Queues a packet from the network for the next `exchange_packets`.
     pub fn receive_packet(&mut self, body: &str) {
-        self.sockets.iter_mut().for_each(|sockets| sockets.receive(body));
+        for sockets in self.sockets.iter_mut() {
+            sockets.receive(body);
+        }
     }
 
     /// Moves data between the sockets and the network. Returns whether this may have unblocked a thread.

@@ -94,7 +94,9 @@ fn point_to(finding: &mut Finding, copy: PathBuf) {
         *command = command.replacen(&old, &new, 1);
     };
     redirect(&mut finding.rerun, "run");
-    finding.continue_command.iter_mut().for_each(|command| redirect(command, "shrink"));
+    for command in finding.continue_command.iter_mut() {
+        redirect(command, "shrink");
+    }
 }
 
 fn read_file(path: &Path) -> Result<Vec<u8>, Failure> {

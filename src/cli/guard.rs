@@ -49,7 +49,9 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     let (program, arguments) = args.node.split_first().expect("a program is required");
     let mut node = Command::new(program);
     node.args(arguments);
-    args.files.into_iter().for_each(process::set_open_file_limit);
+    if let Some(limit) = args.files {
+        process::set_open_file_limit(limit);
+    }
     #[cfg(target_arch = "x86_64")]
     if args.sockets {
         rumormill_linux::trap_socket_calls()

@@ -123,7 +123,9 @@ mod tests {
             "0 :invoke :read nil\n0 :ok :read [{} {} {}]\n0 :invoke :read nil\n",
         ] {
             let mut tally = Tally::default();
-            text.as_bytes().chunks(3).for_each(|chunk| tally.add(chunk));
+            for chunk in text.as_bytes().chunks(3) {
+                tally.add(chunk);
+            }
             assert_eq!(tally.count_operations(), 2, "{text}");
         }
     }

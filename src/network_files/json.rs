@@ -190,7 +190,9 @@ fn read_records(records: &[Value]) -> Option<Graph> {
                 )?;
             }
         } else if times.len() > 1 {
-            times.into_iter().for_each(|(to, cell)| add_cell(&mut graph, [from, &to], cell));
+            for (to, cell) in times {
+                add_cell(&mut graph, [from, &to], cell);
+            }
         }
     }
     Some(graph)

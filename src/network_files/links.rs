@@ -184,7 +184,9 @@ fn read_latencies(
     let one_way = format!("`§` is read as the one-way latency{in_unit}");
     let mut guess = None;
     if content == Content::RoundTrip {
-        spans.iter_mut().flatten().for_each(|span| *span = Span::from_nanos(span.as_nanos() / 2));
+        for span in spans.iter_mut().flatten() {
+            *span = Span::from_nanos(span.as_nanos() / 2);
+        }
         let text = format!("`§` is read as the round trip{in_unit}, so a message takes half of it");
         notes.push(Message::new(None, text).quoting(heading));
     } else if is_guess {

@@ -130,7 +130,9 @@ fn split_dictionary(line: &str) -> Option<(&str, Attributes)> {
 /// Returns the delimiter that most of the first lines have.
 fn detect_delimiter(lines: &[&str]) -> char {
     let mut counts = [(' ', 0); DELIMITERS.len() + 1];
-    counts[1..].iter_mut().zip(DELIMITERS).for_each(|(count, delimiter)| count.0 = delimiter);
+    for (count, delimiter) in counts[1..].iter_mut().zip(DELIMITERS) {
+        count.0 = delimiter;
+    }
     for line in lines.iter().filter(|line| !line.trim().is_empty()).take(SAMPLE_LINES) {
         let unquoted = line.trim().split('"').step_by(2).collect::<Vec<_>>().join("_");
         let word_count = unquoted.split_whitespace().count();

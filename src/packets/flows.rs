@@ -51,7 +51,9 @@ impl<'a> Flows<'a> {
         // The responses to the last calls of a very long run have not been kept.
         if kept.full_at().is_some() && count == kept.list.len() {
             let unanswered = calls.iter_mut().filter(|call| call.response.is_none());
-            unanswered.for_each(|call| call.awaits_response = false);
+            for call in unanswered {
+                call.awaits_response = false;
+            }
         }
         let (flows, owners) = owners::find_flows(&calls, analysis);
         let mut flows = Flows { calls, owners, flows, serials, ..Flows::default() };

@@ -111,7 +111,9 @@ fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
             Event::Removed { peer } => tracker.set(time, observer, peer, Some(Belief::Removed)),
         }
     }
-    exits.for_each(|(exited_at, node)| tracker.reset(exited_at, node));
+    for (exited_at, node) in exits {
+        tracker.reset(exited_at, node);
+    }
     tracker.counts
 }
 
@@ -216,7 +218,9 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
                 crosses.push((view.stretch.x(from), y, tooltip, label));
             }
         }
-        outages.iter().for_each(|outage| down.add(view, outage, top + ROW_HEIGHT - 3));
+        for outage in outages.iter() {
+            down.add(view, outage, top + ROW_HEIGHT - 3);
+        }
     }
     let suspected = suspected.path(ROW_HEIGHT - 4);
     let down = down.path(3);

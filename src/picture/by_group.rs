@@ -65,16 +65,22 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
     let mut groups = Vec::new();
     let mut group_of = vec![None; view.members.id_count() as usize];
     for (name, nodes) in named_groups(view) {
-        nodes.iter().for_each(|node| group_of[node.index()] = Some(groups.len()));
+        for node in nodes.iter() {
+            group_of[node.index()] = Some(groups.len());
+        }
         groups.push(GroupCurve { name, node_count: 0, actual: Vec::new(), expected: Vec::new() });
     }
-    group_of.iter().flatten().for_each(|group| groups[*group].node_count += 1);
+    for group in group_of.iter().flatten() {
+        groups[*group].node_count += 1;
+    }
     let values = &view.spread.values;
     let grace_period = view.spread.patience;
     let acknowledged = values.iter().map(|value| value.acknowledged.filter(|_| !value.is_forgiven));
     let due_from: Vec<Option<Time>> = acknowledged.map(|time| Some(time? + grace_period)).collect();
     for time in due_from.iter().flatten() {
-        groups.iter_mut().for_each(|group| group.expected.push((*time, group.node_count)));
+        for group in groups.iter_mut() {
+            group.expected.push((*time, group.node_count));
+        }
     }
     let mut wipes = view.run.lives.iter().filter(|(.., event)| *event == Lifecycle::IsWiped).peekable();
     // For each value, the nodes that have it.
@@ -91,14 +97,18 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
     };
     for update in &view.run.news {
         while let Some((time, node, _)) = wipes.next_if(|(time, ..)| *time <= update.at) {
-            (0..values.len()).for_each(|value| set_holder(*time, value, *node, false));
+            for value in 0..values.len() {
+                set_holder(*time, value, *node, false);
+            }
         }
         if update.how.is_new() || update.how == UpdateKind::Gone {
             set_holder(update.at, update.value as usize, update.node, update.how.is_new());
         }
     }
     for (time, node, _) in wipes {
-        (0..values.len()).for_each(|value| set_holder(*time, value, *node, false));
+        for value in 0..values.len() {
+            set_holder(*time, value, *node, false);
+        }
     }
     for group in &mut groups {
         accumulate(&mut group.actual);
@@ -133,7 +143,9 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
     let y = |share: f64| 14 + (f64::from(HEIGHT - 18) * (1.0 - share) / (1.0 - axis_min)) as u32;
     let marks = [1.0, f64::midpoint(1.0, axis_min), axis_min];
     let mut grid = String::new();
-    marks.iter().for_each(|mark| _ = write!(grid, "M0 {}H{WIDTH}", y(*mark)));
+    for mark in marks.iter() {
+        _ = write!(grid, "M0 {}H{WIDTH}", y(*mark));
+    }
     let lines: Vec<String> =
         curves.iter().map(|curve| polyline(curve.iter().map(|(x, share)| (*x, y(*share))))).collect();
     let mut paths = vec![("grid", grid.as_str())];

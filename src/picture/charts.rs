@@ -63,7 +63,9 @@ fn label_ticks(column: &Column, ticks: &[f64], position: impl Fn(f64) -> u32) ->
 /// Draws horizontal grid lines with their labels.
 fn draw_y_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
     let mut lines = String::new();
-    marks.iter().for_each(|(y, _)| _ = write!(lines, "M0 {y}H{WIDTH}"));
+    for (y, _) in marks.iter() {
+        _ = write!(lines, "M0 {y}H{WIDTH}");
+    }
     drawing.paths(0, height, &[("grid", &lines)]);
     for (y, name) in marks {
         let baseline = if y < 14 { y + 12 } else { y - 2 };
@@ -114,7 +116,9 @@ fn shorten_label(name: &str) -> String {
 /// Draws vertical grid lines with their labels below.
 fn draw_x_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
     let mut lines = String::new();
-    marks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{height}"));
+    for (x, _) in marks.iter() {
+        _ = write!(lines, "M{x} 0v{height}");
+    }
     drawing.paths(0, height, &[("grid", &lines)]);
     for (x, name) in marks {
         let anchor = if x > 9_600 { Anchor::End } else { Anchor::Middle };

@@ -90,7 +90,9 @@ pub fn page(content: &ComparisonPage<'_>) -> String {
     let badge = format!("<span class=\"verdict {class}\">{verdict}</span> ");
     let answer = sentence(content.names, content.columns, content.comparison);
     let mut body = header_html(&badge, &answer, &describe_conditions(content), content.repeat);
-    charts(content).iter().for_each(|chart| body.push_str(&section_html(chart)));
+    for chart in charts(content).iter() {
+        body.push_str(&section_html(chart));
+    }
     let figures_html = text_lines(figures_text);
     _ = writeln!(body, "<section>\n<h2>All figures</h2>\n<pre>{figures_html}</pre>\n</section>");
     finish_page(&format!("{before} and {after}"), body)

@@ -41,7 +41,9 @@ pub fn overview(view: &RunView<'_>) -> Drawing {
     let bottom = bottom.max(FAULT_NAMES_HEIGHT + 20) - PANEL_GAP;
     draw_faults(&mut drawing, view, bottom);
     draw_time_axis(&mut drawing, &view.stretch, FAULT_NAMES_HEIGHT, bottom - FAULT_NAMES_HEIGHT);
-    panels.into_iter().for_each(|(top, draw)| draw(&mut drawing, view, top));
+    for (top, draw) in panels {
+        draw(&mut drawing, view, top);
+    }
     drawing
 }
 
@@ -60,7 +62,9 @@ fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
 pub(super) fn draw_time_axis(drawing: &mut Drawing, stretch: &TimeRange, top: u32, height: u32) {
     let ticks = stretch.ticks();
     let mut lines = String::new();
-    ticks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{height}"));
+    for (x, _) in ticks.iter() {
+        _ = write!(lines, "M{x} 0v{height}");
+    }
     drawing.paths(top, height, &[("grid", &lines)]);
     for (x, name) in ticks {
         let anchor = match x {

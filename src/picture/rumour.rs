@@ -153,9 +153,17 @@ fn drawing_with_title(title: &str, subtitle: &str) -> Drawing {
 /// Draws horizontal and vertical grid lines with their labels.
 fn draw_grid(drawing: &mut Drawing, top: u32, y_ticks: &[(u32, String)], x_ticks: &[(u32, String)]) {
     let mut lines = String::new();
-    y_ticks.iter().for_each(|(y, _)| _ = write!(lines, "M{LEFT} {y}H{WIDTH}"));
-    x_ticks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{HEIGHT}"));
+    for (y, _) in y_ticks.iter() {
+        _ = write!(lines, "M{LEFT} {y}H{WIDTH}");
+    }
+    for (x, _) in x_ticks.iter() {
+        _ = write!(lines, "M{x} 0v{HEIGHT}");
+    }
     drawing.paths(top, HEIGHT, &[("grid", &lines)]);
-    y_ticks.iter().for_each(|(y, name)| drawing.text(LEFT - 100, top + y + 4, Anchor::End, "quiet", name));
-    x_ticks.iter().for_each(|(x, name)| drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "quiet", name));
+    for (y, name) in y_ticks.iter() {
+        drawing.text(LEFT - 100, top + y + 4, Anchor::End, "quiet", name);
+    }
+    for (x, name) in x_ticks.iter() {
+        drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "quiet", name);
+    }
 }

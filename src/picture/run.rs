@@ -161,7 +161,9 @@ fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -
     if !run.values.is_empty() || run.operations.iter().any(|operation| operation.lacks > 0) {
         let run = run.to_mut();
         (run.news, run.missed, run.values) = Default::default();
-        run.operations.iter_mut().for_each(|operation| (operation.value, operation.lacks) = (None, 0));
+        for operation in run.operations.iter_mut() {
+            (operation.value, operation.lacks) = (None, 0);
+        }
     }
     let spread = Spread { regions: view.spread.regions.clone(), ..Spread::default() };
     draw(&RunView { run: &run, spread: &spread, ..*view })

@@ -37,7 +37,9 @@ impl Lanes {
     fn new(view: &RunView<'_>) -> Lanes {
         let order = sorted_by_partition(view.run, view.members);
         let mut lane_of = vec![0; view.members.id_count() as usize];
-        order.iter().enumerate().for_each(|(lane, node)| lane_of[node.index()] = lane as u32);
+        for (lane, node) in order.iter().enumerate() {
+            lane_of[node.index()] = lane as u32;
+        }
         let pitch = (40_000 / order.len().max(1) as u32).clamp(1, 3_600);
         Lanes { order, lane_of, pitch }
     }
@@ -115,7 +117,9 @@ fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
     let down = period_bars(view, lanes, &downtimes(view, &[]));
     let mut lane_lines = String::new();
     if lanes.count() <= MAX_VISIBLE_LANES {
-        (0..lanes.count()).for_each(|lane| _ = write!(lane_lines, "M0 {}H{WIDTH}", lanes.y(lane)));
+        for lane in 0..lanes.count() {
+            _ = write!(lane_lines, "M0 {}H{WIDTH}", lanes.y(lane));
+        }
     }
     let paths = [("stale", stale.as_str()), ("paused", &paused), ("down", &down), ("lane", &lane_lines)];
     drawing.paths(HEADER_HEIGHT, lanes.height(), &paths);

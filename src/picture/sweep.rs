@@ -39,7 +39,9 @@ pub fn page(findings: &Findings<'_>) -> String {
     if cheapest.len() > 1 && findings.has_choices() {
         body +=
             "<details id=\"cheapest\"><summary>The cheapest setting for each environment</summary>\n<ul>\n";
-        cheapest.iter().for_each(|line| _ = writeln!(body, "<li>{}</li>", escaped(line)));
+        for line in cheapest.iter() {
+            _ = writeln!(body, "<li>{}</li>", escaped(line));
+        }
         body.push_str("</ul>\n</details>\n");
     }
     let charts = charts(findings, Selection::All);
@@ -349,11 +351,15 @@ fn add_table(body: &mut String, findings: &Findings<'_>) {
         _ = write!(body, "<th class=\"number\" colspan=\"{span}\">{}</th>", escaped(name));
     }
     body.push_str("</tr>\n<tr>");
-    table.head.iter().for_each(|head| _ = write!(body, "<th class=\"number\">{}</th>", escaped(head)));
+    for head in table.head.iter() {
+        _ = write!(body, "<th class=\"number\">{}</th>", escaped(head));
+    }
     body.push_str("</tr>\n</thead>\n");
     for cells in table.cells() {
         body.push_str("<tr>");
-        cells.for_each(|cell| _ = write!(body, "<td class=\"number\">{}</td>", escaped(cell)));
+        for cell in cells {
+            _ = write!(body, "<td class=\"number\">{}</td>", escaped(cell));
+        }
         body.push_str("</tr>\n");
     }
     body.push_str("</table></div>\n</section>\n");

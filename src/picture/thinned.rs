@@ -71,8 +71,12 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         is_kept[messages].fill(true);
         firings.extend_from_slice(&run.firings[timers]);
     }
-    run.news.iter().filter_map(|update| update.message).for_each(|message| is_kept[message as usize] = true);
-    run.missed.iter().for_each(|(message, _)| is_kept[*message as usize] = true);
+    for message in run.news.iter().filter_map(|update| update.message) {
+        is_kept[message as usize] = true;
+    }
+    for (message, _) in run.missed.iter() {
+        is_kept[*message as usize] = true;
+    }
     // Bodies are stored for a contiguous range of messages, so that whole range is kept.
     let Texts { first, count, .. } = run.bodies;
     is_kept[first..first + count].fill(true);
@@ -115,8 +119,12 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         last_reads: run.last_reads.clone(),
     };
     let renumber = |message: u32| new_index[message as usize];
-    thinned.news.iter_mut().for_each(|update| update.message = update.message.map(renumber));
-    thinned.missed.iter_mut().for_each(|(message, _)| *message = renumber(*message));
+    for update in thinned.news.iter_mut() {
+        update.message = update.message.map(renumber);
+    }
+    for (message, _) in thinned.missed.iter_mut() {
+        *message = renumber(*message);
+    }
     for (all, kept) in [(&run.unsent, &mut thinned.unsent), (&run.too_long, &mut thinned.too_long)] {
         kept.extend(all.iter().copied().filter(|message| is_kept[*message as usize]).map(renumber));
     }

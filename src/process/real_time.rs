@@ -427,7 +427,9 @@ impl Runner<'_> {
     fn kill_nodes(&mut self, ended: Time) {
         // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its
         // process.
-        self.members.iter().for_each(|node| self.signal(node, Signal::KILL));
+        for node in self.members.iter() {
+            self.signal(node, Signal::KILL);
+        }
         for (node, host) in (0..).map(NodeId).zip(std::mem::take(&mut self.hosts)) {
             if let Some(stderr) = host.process.and_then(RealTimeProcess::kill_and_take_error) {
                 self.incidents.add_error(ProgramError { node, at: None, stderr });

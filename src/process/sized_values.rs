@@ -137,7 +137,9 @@ impl Observer for CopyCounter {
     fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Invoke(operation, _, _, request, _) => {
-                as_body(request).into_iter().for_each(|body| self.record_request(operation, &body.text));
+                for body in as_body(request) {
+                    self.record_request(operation, &body.text);
+                }
             }
             TraceEvent::Request(operation, _, node) => {
                 if let Some(value) = self.value_by_operation.get(&operation) {
@@ -146,7 +148,9 @@ impl Observer for CopyCounter {
                 }
             }
             TraceEvent::Deliver(envelope, message) => {
-                as_body(message).into_iter().for_each(|body| self.record_message(envelope.dst, body));
+                for body in as_body(message) {
+                    self.record_message(envelope.dst, body);
+                }
             }
             TraceEvent::Crash(node) | TraceEvent::Wipe(node) => {
                 self.known_values.retain(|(holder, _)| *holder != node)

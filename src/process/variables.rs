@@ -147,7 +147,11 @@ pub(super) fn pad_stack(node: &mut std::process::Command) {
     // The program's path is stored a second time, without a pointer.
     let stack_size = |length: usize| length + 1 + size_of::<usize>();
     let mut length = stack_size(node.get_program().len()) + node.get_program().len();
-    node.get_args().for_each(|argument| length += stack_size(argument.len()));
-    variables.iter().for_each(|(name, value)| length += stack_size(name.len() + 1 + value.len()));
+    for argument in node.get_args() {
+        length += stack_size(argument.len());
+    }
+    for (name, value) in variables.iter() {
+        length += stack_size(name.len() + 1 + value.len());
+    }
     node.env_clear().envs(variables).env(PADDING, "x".repeat(length.next_multiple_of(ALIGNMENT) - length));
 }

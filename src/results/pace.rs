@@ -289,7 +289,9 @@ mod tests {
         assert_eq!(log.describe_traffic(), None);
 
         for message in [&rare, &Request::Read, &Request::Read, &rare, &Request::Read] {
-            (0..1_000).for_each(|_| log.see(at(2), &TraceEvent::Deliver(envelope, message)));
+            for _ in 0..1_000 {
+                log.see(at(2), &TraceEvent::Deliver(envelope, message));
+            }
         }
         let text = log.describe_traffic().unwrap();
         assert!(text.contains("5,001 messages") && text.contains("mostly `read`"), "{text}");

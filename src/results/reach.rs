@@ -59,12 +59,15 @@ pub(crate) struct Reach {
 
 impl Reach {
     pub(crate) fn add(&mut self, other: &Reach) {
-        other.faults.iter().for_each(|(group, count)| *self.faults.entry(*group).or_default() += count);
-        other.seen.iter().for_each(|(name, count)| *self.seen.entry(name.clone()).or_default() += count);
-        other
-            .actions
-            .iter()
-            .for_each(|(name, count)| *self.actions.entry(name.clone()).or_default() += count);
+        for (group, count) in other.faults.iter() {
+            *self.faults.entry(*group).or_default() += count;
+        }
+        for (name, count) in other.seen.iter() {
+            *self.seen.entry(name.clone()).or_default() += count;
+        }
+        for (name, count) in other.actions.iter() {
+            *self.actions.entry(name.clone()).or_default() += count;
+        }
         self.steps.add(&other.steps);
         self.walks += other.walks;
         self.recoveries += other.recoveries;
@@ -167,10 +170,9 @@ impl Observer for ReachCounter {
             }
             TraceEvent::Invoke(operation, .., effect) => {
                 self.reach.requests += 1;
-                self.later_writes
-                    .iter_mut()
-                    .filter(|_| effect == ReadOrWrite::Changes)
-                    .for_each(|writes| _ = writes.insert(operation));
+                for writes in self.later_writes.iter_mut().filter(|_| effect == ReadOrWrite::Changes) {
+                    _ = writes.insert(operation);
+                }
             }
             TraceEvent::Response(operation, _, _, response) => {
                 self.reach.served +=

@@ -134,7 +134,9 @@ fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
             columns.extend(find_column(workload, name));
         }
     };
-    valid_bounds(&scenario.expect.bounds).for_each(|(name, _)| add_column(name));
+    for (name, _) in valid_bounds(&scenario.expect.bounds) {
+        add_column(name);
+    }
     let is_headline = |figure: &Figure| figure.place == Prominence::Headline;
     if !workload.iter().any(is_headline) {
         for figure in workload.iter().filter(|figure| figure.unit != Unit::Within).take(FALLBACK_COLUMNS) {

@@ -178,7 +178,9 @@ impl Findings<'_> {
         };
         if !table.is_empty() {
             text.push('\n');
-            table.lines().for_each(|line| _ = writeln!(text, "{}", printable(line)));
+            for line in table.lines() {
+                _ = writeln!(text, "{}", printable(line));
+            }
         }
         if !self.manifest.vary.is_empty() {
             text.push_str("\n50 %: the median over the runs of a table row; worst: the worst run\n");

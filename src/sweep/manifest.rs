@@ -80,7 +80,9 @@ pub fn id(scenario: &Scenario) -> String {
     };
     let mut text = serde_json::to_string(&relevant).expect("a scenario can be written as JSON");
     // The program of the nodes is given on the command line, so it is not part of the serialized scenario.
-    scenario.program.iter().for_each(|program| text += program);
+    for program in scenario.program.iter() {
+        text += program;
+    }
     format!("{:016x}", hash_of(text.as_str()))
 }
 

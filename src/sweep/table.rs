@@ -50,7 +50,9 @@ impl Table {
         let width = |text: &str| text.chars().count();
         let mut widths: Vec<usize> = self.head.iter().map(|head| width(head)).collect();
         for row in &self.rows {
-            widths.iter_mut().zip(row).for_each(|(widest, cell)| *widest = width(&cell.text).max(*widest));
+            for (widest, cell) in widths.iter_mut().zip(row) {
+                *widest = width(&cell.text).max(*widest);
+            }
         }
         let mut start = 0;
         for (heading, span) in &self.groups {

@@ -53,7 +53,9 @@ impl Node for Ticker {
     }
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
         self.sent += 1;
-        [1, 2].into_iter().for_each(|peer| ctx.send(NodeId(peer), Message::Tick { number: self.sent }));
+        for peer in [1, 2] {
+            ctx.send(NodeId(peer), Message::Tick { number: self.sent });
+        }
         if self.sent < ctx.config().last {
             ctx.set_timer((), ms(100));
         }

@@ -49,7 +49,11 @@ impl<const KIND: u8> Mixer<KIND> {
         match choice % 4 {
             0 => ctx.cancel_timer(timer % 3),
             1 => ctx.send(peers[usize::from(peer) % peers.len()], message),
-            2 => peers.iter().for_each(|peer| ctx.send(*peer, message.clone())),
+            2 => {
+                for peer in peers.iter() {
+                    ctx.send(*peer, message.clone());
+                }
+            }
             _ => ctx.set_timer(timer % 3, Span::ZERO),
         }
         ctx.set_timer(peer % 3, Span::from_nanos(u64::from(self.hash % 100_000_000)));

@@ -86,8 +86,16 @@ impl Node for Probe {
             Ask::Count => {}
             Ask::Add => self.count += 1,
             Ask::Hold => return self.held.push(call),
-            Ask::Send { to, first, last } => (first..=last).for_each(|note| ctx.send(to, note)),
-            Ask::Shout => ctx.neighbours().iter().for_each(|peer| ctx.send(peer, 1)),
+            Ask::Send { to, first, last } => {
+                for note in first..=last {
+                    ctx.send(to, note);
+                }
+            }
+            Ask::Shout => {
+                for peer in ctx.neighbours().iter() {
+                    ctx.send(peer, 1);
+                }
+            }
             Ask::Set { timer, after } => ctx.set_timer(timer, after),
             Ask::Cancel { timer } => ctx.cancel_timer(timer),
             Ask::Clock => return ctx.reply(call, (ctx.now() - Time::ZERO).as_millis()),
@@ -98,7 +106,11 @@ impl Node for Probe {
     fn on_message(&mut self, from: NodeId, note: u32, ctx: &mut Context<'_, Probe>) {
         match note {
             RETURNED => ctx.send(from, RETURNED),
-            FORWARDED => ctx.neighbours().iter().for_each(|peer| ctx.send(peer, FORWARDED)),
+            FORWARDED => {
+                for peer in ctx.neighbours().iter() {
+                    ctx.send(peer, FORWARDED);
+                }
+            }
             _ => {}
         }
     }

@@ -72,7 +72,11 @@ impl Node for Talker {
         match text.as_str() {
             "panic" => panic!("as requested"),
             "odd" => ctx.note("\u{1b}[31mred\u{1b}[0m\u{7} <b>;\n\n=second, line"),
-            "flood" => (0..12_000).for_each(|number| ctx.note(number)),
+            "flood" => {
+                for number in 0..12_000 {
+                    ctx.note(number);
+                }
+            }
             _ => {}
         }
         ctx.sync(&());

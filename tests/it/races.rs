@@ -58,7 +58,9 @@ impl Node for Replicator {
             if ctx.config().whole { vec![writes] } else { writes.into_iter().map(|it| vec![it]).collect() };
         let me = ctx.me();
         for node in ctx.nodes().iter().filter(|node| *node != me).collect::<Vec<_>>() {
-            messages.iter().for_each(|writes| ctx.send(node, Message::Written { writes: writes.clone() }));
+            for writes in messages.iter() {
+                ctx.send(node, Message::Written { writes: writes.clone() });
+            }
         }
         ctx.reply(call, Response::TxnOk { txn });
     }

@@ -158,5 +158,7 @@ fn missing(list: &str, output: &BTreeSet<String>) -> Vec<String> {
 fn write_once(path: &Path, entries: impl Iterator<Item = String>) {
     let file = OpenOptions::new().write(true).create_new(true).open(path);
     let mut file = file.unwrap_or_else(|error| panic!("{}: a list is written once: {error}", path.display()));
-    entries.for_each(|entry| writeln!(file, "{entry}").unwrap());
+    for entry in entries {
+        writeln!(file, "{entry}").unwrap();
+    }
 }

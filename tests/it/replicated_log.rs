@@ -97,7 +97,9 @@ impl Node for Replica {
                 ctx.send(peer, Wire::Entries { from, entries: self.log[from..].to_vec() });
             }
             Wire::Entries { from, entries } if from == self.log.len() => {
-                entries.into_iter().for_each(|value| self.append(value, ctx));
+                for value in entries {
+                    self.append(value, ctx);
+                }
             }
             Wire::Fetch { .. } | Wire::Entries { .. } => {}
         }

@@ -165,8 +165,12 @@ fn each_role_keeps_its_own_durability() {
         cluster.call(0, Request::Broadcast { message: 7.into() }).unwrap();
         cluster.run_for(secs(1));
         assert_eq!(cluster.notes()[0].text, "store0 has synced 1");
-        (0..4).for_each(|node| cluster.crash(node));
-        (0..4).for_each(|node| cluster.restart(node));
+        for node in 0..4 {
+            cluster.crash(node);
+        }
+        for node in 0..4 {
+            cluster.restart(node);
+        }
 
         assert_eq!(cluster.node(0).as_role::<Front>().unwrap().0, [7.into()]);
         assert_eq!(cluster.node(2).as_role::<Store<true>>().unwrap().values, [7.into()]);

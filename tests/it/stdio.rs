@@ -65,10 +65,10 @@ fn transcript(host: &mut Stdio, lines: &[String]) -> String {
             Sent::read(line);
             log += &format!("> {line}\n");
         }
-        out.log.iter().for_each(|_| {
+        for _ in out.log.iter() {
             log += "! skipped
 "
-        });
+        }
     }
     log
 }

@@ -91,7 +91,9 @@ mod tests {
     #[test]
     fn mean_and_standard_error_agree_with_the_textbook() {
         let mut moments = Moments::default();
-        [2, 4, 4, 5].into_iter().for_each(|value| moments.add(value));
+        for value in [2, 4, 4, 5] {
+            moments.add(value);
+        }
         let estimate = moments.estimate().unwrap();
         assert_eq!(estimate.mean, 3.75);
         // The sample's variance is 4.75 / 3.

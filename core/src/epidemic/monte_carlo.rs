@@ -144,7 +144,9 @@ pub(crate) fn run_trials(
         runners.push(TrialRunner::new(setting)?);
     }
     if let Some(links) = links().map(Arc::new) {
-        runners.iter_mut().for_each(|runner| runner.links = Some(Arc::clone(&links)));
+        for runner in runners.iter_mut() {
+            runner.links = Some(Arc::clone(&links));
+        }
     }
     let batch_size = thread_count * (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
     let key = Key::new(seed, "epidemic");
@@ -157,7 +159,9 @@ pub(crate) fn run_trials(
         if runners.iter().any(TrialRunner::is_interrupted) {
             break;
         }
-        runners.iter_mut().for_each(|runner| total.merge(runner.take_sums()));
+        for runner in runners.iter_mut() {
+            total.merge(runner.take_sums());
+        }
         progress(finished_count);
     }
     total.into_trials(setting.nodes).ok_or(TrialsError::Stopped)

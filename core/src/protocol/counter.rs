@@ -169,7 +169,9 @@ impl<D: Deltas> Node for Counter<D> {
             }
             Message::Differ { tallies } => self.exchange_tallies(from, tallies, ctx),
             Message::Repair { tallies } => {
-                tallies.into_iter().for_each(|tally| _ = self.merge_from_peer(tally, ctx))
+                for tally in tallies {
+                    _ = self.merge_from_peer(tally, ctx);
+                }
             }
         }
     }

@@ -193,7 +193,9 @@ mod tests {
             assert!(differing_indices(&ours, &ours).is_empty());
             let indices: Vec<u64> = (0..length).filter(|index| index % 3 == 0 || *index > 60).collect();
             let mut theirs = ours.clone();
-            indices.iter().for_each(|index| theirs[*index as usize] += 1_000);
+            for index in indices.iter() {
+                theirs[*index as usize] += 1_000;
+            }
             assert_eq!(differing_indices(&ours, &theirs), indices);
         }
     }

@@ -298,7 +298,9 @@ impl Flood {
             if values.len() == 1 {
                 self.send_values(peer, values, ctx);
             } else {
-                split_by_size(values).into_iter().for_each(|chunk| self.send_values(peer, chunk.into(), ctx));
+                for chunk in split_by_size(values) {
+                    self.send_values(peer, chunk.into(), ctx);
+                }
             }
         }
         self.outbox = outbox;
@@ -405,7 +407,9 @@ impl Flood {
             return;
         }
         let neighbours: Vec<NodeId> = self.neighbours(ctx).iter().collect();
-        neighbours.into_iter().for_each(|peer| self.queue_all_values(peer, ctx));
+        for peer in neighbours {
+            self.queue_all_values(peer, ctx);
+        }
     }
 
     /// Queues all values for one neighbour. This replaces all unacknowledged messages to that neighbour.
@@ -429,7 +433,9 @@ impl Flood {
             self.durable.disk = Disk::Complete(disk);
             return;
         }
-        silent_peers.iter().for_each(|peer| ctx.send(*peer, Message::Hello { disk }));
+        for peer in silent_peers.iter() {
+            ctx.send(*peer, Message::Hello { disk });
+        }
         ctx.set_timer(Timer::Hello, retry);
         self.awaiting_welcome = Some(silent_peers);
     }

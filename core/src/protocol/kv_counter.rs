@@ -177,7 +177,9 @@ impl<D: Deltas> KvCounter<D> {
     fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
         self.own_sum = self.updated_sum();
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
-        adds.into_iter().for_each(|add| ctx.reply(add, Response::AddOk));
+        for add in adds {
+            ctx.reply(add, Response::AddOk);
+        }
         if !reads.is_empty() {
             self.start_fetch(reads, ctx);
         }
@@ -226,7 +228,9 @@ impl<D: Deltas> KvCounter<D> {
         if self.fetches.get(&id).is_some_and(|fetch| fetch.outstanding == 0)
             && let Some(SumFetch { sum, reads, .. }) = self.fetches.swap_remove(&id)
         {
-            reads.into_iter().for_each(|read| ctx.reply(read, Response::ReadOk { value: clamp(sum) }));
+            for read in reads {
+                ctx.reply(read, Response::ReadOk { value: clamp(sum) });
+            }
         }
     }
 }
@@ -254,7 +258,9 @@ fn parse_sum(answer: Result<Answer, Rejection>) -> Result<NodeSum, Rejection> {
 
 /// Rejects requests with the error that the service returned.
 fn reject_all<D: Deltas>(calls: Vec<Call>, error: &Rejection, ctx: &mut Context<'_, KvCounter<D>>) {
-    calls.into_iter().for_each(|call| ctx.reject(call, error.code, error.text.clone()));
+    for call in calls {
+        ctx.reject(call, error.code, error.text.clone());
+    }
 }
 
 #[cfg(test)]

@@ -175,7 +175,9 @@ impl Log {
             return;
         }
         let mut log = topic.log.clone();
-        topic.waiting.iter().for_each(|(_, op)| _ = log.apply(op));
+        for (_, op) in topic.waiting.iter() {
+            _ = log.apply(op);
+        }
         let has_writes = log != topic.log;
         let kv_request = if topic.is_stale || !has_writes {
             topic.in_flight = LogKvRequest::Read;

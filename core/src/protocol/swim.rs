@@ -309,7 +309,9 @@ impl Swim {
     }
 
     fn apply_updates(&mut self, updates: Vec<News>, ctx: &mut Context<'_, Self>) {
-        updates.into_iter().for_each(|update| self.apply_update(update, ctx));
+        for update in updates {
+            self.apply_update(update, ctx);
+        }
     }
 
     /// Applies and gossips a membership update, unless it is stale.

@@ -212,7 +212,11 @@ impl<S: Store> Node for Logger<S> {
                     }
                 }
             }
-            Message::Done { jobs } => jobs.into_iter().for_each(|job| self.reply(job, ctx)),
+            Message::Done { jobs } => {
+                for job in jobs {
+                    self.reply(job, ctx);
+                }
+            }
         }
         self.append_waiting(ctx);
     }

@@ -344,10 +344,9 @@ fn check_cluster(
     recovery.warning = warning.map(|text| (text, kind));
     if !problems.is_empty() {
         let numbers = cluster.operation_indices();
-        problems
-            .iter_mut()
-            .flat_map(|(_, evidence)| evidence)
-            .for_each(|evidence| evidence.renumber(&numbers));
+        for evidence in problems.iter_mut().flat_map(|(_, evidence)| evidence) {
+            evidence.renumber(&numbers);
+        }
         recovery = Recovery { problems, ended: cluster.now(), ..Recovery::default() };
     }
     recovery

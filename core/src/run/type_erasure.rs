@@ -668,9 +668,9 @@ mod tests {
         }
         fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
             if let Request::Broadcast { message } = request {
-                ctx.neighbours()
-                    .iter()
-                    .for_each(|peer| ctx.send(peer, Message::Shout { value: message.clone() }));
+                for peer in ctx.neighbours().iter() {
+                    ctx.send(peer, Message::Shout { value: message.clone() });
+                }
                 self.on_message(ctx.me(), Message::Shout { value: message }, ctx);
                 ctx.reply(call, Response::BroadcastOk);
             } else {
@@ -813,9 +813,9 @@ mod tests {
     #[should_panic(expected = "\"no node has more than 5 values\" does not hold after the event at 0.010 s")]
     fn a_manual_cluster_checks_invariants() {
         let mut cluster = Cluster::<Shout>::new(2).latency(ms(10)).start();
-        (0..6).for_each(|value| {
+        for value in 0..6 {
             _ = cluster.send(value % 2, Request::Broadcast { message: i64::from(value).into() })
-        });
+        }
         cluster.run_for(ms(50));
     }
 

@@ -90,7 +90,9 @@ fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option
     let mut assignment = vec![None; node_count as usize];
     for (index, group) in groups.iter().enumerate() {
         if let Some(Group::Nodes(nodes)) = &group.nodes {
-            nodes.iter().for_each(|node| assignment[node.index()] = Some(index));
+            for node in nodes.iter() {
+                assignment[node.index()] = Some(index);
+            }
         }
     }
     let mut unnamed: Vec<usize> = (0..assignment.len()).collect();
@@ -103,11 +105,15 @@ fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option
         // The running total is rounded, so shares that add up to 1 cover all nodes.
         total_share += share.as_f64();
         let end = ((total_share * f64::from(node_count)).round() as usize).min(unnamed.len());
-        unnamed[start..end].iter().for_each(|node| assignment[*node] = Some(index));
+        for node in unnamed[start..end].iter() {
+            assignment[*node] = Some(index);
+        }
         start = end;
     }
     let rest_group = groups.iter().position(|group| group.nodes == Some(Group::Rest));
-    unnamed[start..].iter().for_each(|node| assignment[*node] = rest_group);
+    for node in unnamed[start..].iter() {
+        assignment[*node] = rest_group;
+    }
     assignment
 }
 

@@ -449,7 +449,9 @@ mod tests {
             TextSender
         }
         fn on_request(&mut self, Request::Send { texts }: Request, _: Call, ctx: &mut Context<'_, Self>) {
-            texts.into_iter().for_each(|(to, text)| ctx.send(NodeId(to), Message::Text { text }));
+            for (to, text) in texts {
+                ctx.send(NodeId(to), Message::Text { text });
+            }
         }
         fn on_message(&mut self, _: NodeId, _: Message, _: &mut Context<'_, Self>) {}
         fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}

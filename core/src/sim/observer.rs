@@ -112,7 +112,9 @@ impl AttachedObserver<'_> {
     pub(super) fn report_send(&mut self, now: Time, src: NodeId, dst: &dyn fmt::Display, body: &dyn Payload) {
         if self.wants_sends() {
             self.report_logs();
-            self.observer.iter_mut().for_each(|observer| observer.see_send(now, src, dst, &body.body()));
+            for observer in self.observer.iter_mut() {
+                observer.see_send(now, src, dst, &body.body());
+            }
         }
     }
 
@@ -195,7 +197,9 @@ impl MultiObserver<'_> {
 
 impl Observer for MultiObserver<'_> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        self.0.iter_mut().for_each(|observer| observer.see(now, event));
+        for observer in self.0.iter_mut() {
+            observer.see(now, event);
+        }
     }
 
     fn wants_logs(&self) -> bool {
@@ -207,6 +211,8 @@ impl Observer for MultiObserver<'_> {
     }
 
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
-        self.0.iter_mut().for_each(|observer| observer.see_state(now, node, state));
+        for observer in self.0.iter_mut() {
+            observer.see_state(now, node, state);
+        }
     }
 }

@@ -282,7 +282,9 @@ impl<T: Copy> Queue<T> {
         self.near_end = self.base;
         let mut near = std::mem::take(&mut self.near);
         // Slots must hold equal times in the order of pushing, so start with the earliest event.
-        near.drain(..).rev().for_each(|event| self.push_to_levels(event));
+        for event in near.drain(..).rev() {
+            self.push_to_levels(event);
+        }
         self.near = near;
     }
 }
@@ -390,13 +392,19 @@ mod tests {
     #[test]
     fn bursts_at_one_instant_keep_their_order() {
         let mut queue = Queue::new();
-        (0..64).for_each(|item| queue.push(Time::from_nanos(1_000_000 + item), item));
+        for item in 0..64 {
+            queue.push(Time::from_nanos(1_000_000 + item), item);
+        }
         assert_eq!(queue.pop_before(Time::MAX).map(|(_, item)| item), Some(0));
-        (64..5_000).for_each(|item| queue.push(Time::from_nanos(1_000_063), item));
+        for item in 64..5_000 {
+            queue.push(Time::from_nanos(1_000_063), item);
+        }
         for expected in 1..5_000 {
             assert_eq!(queue.pop_before(Time::MAX).map(|(_, item)| item), Some(expected));
             if expected == 4_000 {
-                (5_000..5_010).for_each(|item| queue.push(Time::from_nanos(1_000_063), item));
+                for item in 5_000..5_010 {
+                    queue.push(Time::from_nanos(1_000_063), item);
+                }
             }
         }
         assert_eq!(queue.len(), 10);
@@ -407,8 +415,12 @@ mod tests {
     fn a_million_at_one_instant_and_some_at_the_end_of_time_keep_their_order() {
         let mut queue = Queue::new();
         let far = [u64::MAX - 1, u64::MAX / 2, u64::MAX - 2, 1 << 62].map(Time::from_nanos);
-        far.into_iter().zip(2_000_000..).for_each(|(time, item)| queue.push(time, item));
-        (0..1_000_000).for_each(|item| queue.push(Time::from_nanos(7), item));
+        for (time, item) in far.into_iter().zip(2_000_000..) {
+            queue.push(time, item);
+        }
+        for item in 0..1_000_000 {
+            queue.push(Time::from_nanos(7), item);
+        }
         for expected in 0..2_000_000 {
             if expected % 2 == 0 && expected < 1_000_000 {
                 queue.push(Time::from_nanos(7), 1_000_000 + expected / 2);

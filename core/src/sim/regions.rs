@@ -29,7 +29,9 @@ impl RegionLinks {
     pub fn new(nodes: u32, regions: &[&NodeSet], link: impl Fn(usize, usize) -> RegionLink) -> RegionLinks {
         let mut node_regions = vec![None; nodes as usize];
         for (region, set) in (0..).zip(regions) {
-            set.iter().for_each(|node| node_regions[node.index()] = Some(region));
+            for node in set.iter() {
+                node_regions[node.index()] = Some(region);
+            }
         }
         let region_count = regions.len();
         let pairs = (0..region_count).flat_map(|from| (0..region_count).map(move |to| (from, to)));

@@ -121,7 +121,9 @@ impl<N: Node> Setup<N> {
         let rename = |node: NodeId| nodes[node.index()];
         let (count, absent) = size_and_absent(nodes);
         let mut operations = self.operations;
-        operations.iter_mut().for_each(|operation| operation.node = rename(operation.node));
+        for operation in operations.iter_mut() {
+            operation.node = rename(operation.node);
+        }
         Setup {
             members: Members::all(count).without(&absent),
             neighbours: self.neighbours.map(|neighbours| Arc::new(neighbours.renamed(nodes, count))),

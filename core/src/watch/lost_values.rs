@@ -257,7 +257,11 @@ impl Observer for LostValueTraces<'_> {
                     }
                 }
             }
-            _ => self.histories.iter_mut().for_each(|history| history.see(time, event)),
+            _ => {
+                for history in self.histories.iter_mut() {
+                    history.see(time, event);
+                }
+            }
         }
     }
 }

@@ -183,7 +183,9 @@ fn search_with_log<O: Object>(
         end.push_successors(object, &unended, node, &mut successors);
         successors.retain(|next| !object.is_dead_end(previous, next, end));
         if let Some((log, node)) = logged {
-            successors.iter_mut().for_each(|next| log.add_update(&node, next, end, &unended));
+            for next in successors.iter_mut() {
+                log.add_update(&node, next, end, &unended);
+            }
         }
         agenda.add(&mut successors);
     }

@@ -188,7 +188,9 @@ impl Process {
         self.timers.on_exec();
         self.exec_count += 1;
         self.libc_image = (0, 0);
-        self.generators.iter_mut().for_each(Generators::on_exec);
+        for generators in self.generators.iter_mut() {
+            generators.on_exec();
+        }
         self.init_program()
     }
 

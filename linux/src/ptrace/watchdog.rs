@@ -167,7 +167,9 @@ impl WatchedWait {
             // The kernel reports those only once its siblings are reaped.
             let siblings = list_threads(thread).into_iter().skip(1);
             let zombies = siblings.filter(|sibling| *sibling != thread && read_thread_state(*sibling) == 'Z');
-            zombies.for_each(|zombie| Tracee(zombie).reap());
+            for zombie in zombies {
+                Tracee(zombie).reap();
+            }
         }
         true
     }

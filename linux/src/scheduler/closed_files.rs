@@ -52,7 +52,9 @@ pub(crate) fn close_files(caller: &mut Caller<'_>, fds: &RangeInclusive<u32>) ->
         thread
             .tracee
             .replace_arguments(&Syscall::from_registers(&registers).with_argument(0, moved_fd as u64));
-        thread.pending.iter_mut().for_each(|pending| pending.moved_fd = Some(moved_fd as u32));
+        for pending in thread.pending.iter_mut() {
+            pending.moved_fd = Some(moved_fd as u32);
+        }
     }
     Action::Return(run_undisturbed(node, caller.id, &caller.call))
 }

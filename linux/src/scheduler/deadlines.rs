@@ -47,7 +47,9 @@ pub(crate) fn set_wall_offset(node: &mut Node, nanos: i64) {
     if previous == Some(nanos) {
         return;
     }
-    node.processes.values_mut().for_each(|process| process.clock.set_wall_offset(nanos));
+    for process in node.processes.values_mut() {
+        process.clock.set_wall_offset(nanos);
+    }
     // At time 0, a process that has started gets the clocks of its node.
     if node.scheduler.now > 0 {
         node.timerfds.on_clock_step();
@@ -117,7 +119,9 @@ fn time_out(node: &mut Node, id: ThreadId) {
     }
     // The first one has used up the reads of the clock, which all share. It would do so again.
     throttled.rotate_left(1);
-    throttled.into_iter().for_each(|id| scheduler.wake(id, Action::TimeOut));
+    for id in throttled {
+        scheduler.wake(id, Action::TimeOut);
+    }
 }
 
 /// Expires a timer, and injects the system call that queues its signal or makes its timerfd readable.

@@ -285,7 +285,9 @@ mod tests {
 
     fn futexes(threads: &[ThreadId]) -> Futexes {
         let mut futexes = Futexes::default();
-        threads.iter().for_each(|thread| futexes.add(*thread, FIRST, 0, MATCH_ANY));
+        for thread in threads.iter() {
+            futexes.add(*thread, FIRST, 0, MATCH_ANY);
+        }
         futexes
     }
 

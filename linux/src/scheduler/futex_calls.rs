@@ -87,7 +87,9 @@ fn wait_at_futexes(node: &mut Node, id: ThreadId, call: Syscall, futexes: &[(Fut
 
 fn wake_futex(node: &mut Node, futex: Futex, count: u32, mask: u32) -> usize {
     let woken_threads = node.scheduler.futexes.wake(futex, count, mask);
-    woken_threads.iter().for_each(|(id, result)| node.scheduler.wake(*id, Action::Return(*result)));
+    for (id, result) in woken_threads.iter() {
+        node.scheduler.wake(*id, Action::Return(*result));
+    }
     woken_threads.len()
 }
 

@@ -179,7 +179,9 @@ fn reap_process(node: &mut Node, pid: i32) -> ExitStatus {
         }
     };
     // The main thread can be reaped only after all others.
-    list_threads(pid).into_iter().filter(|thread| *thread != pid).for_each(|thread| _ = reap(thread));
+    for thread in list_threads(pid).into_iter().filter(|thread| *thread != pid) {
+        _ = reap(thread);
+    }
     reap(pid)
 }
 

@@ -421,7 +421,9 @@ impl Scheduler {
             if let Some((_, Some(deadline))) = &mut thread.wait {
                 *deadline = deadline.saturating_sub(elapsed);
                 self.deadlines.insert((*deadline, *id));
-                thread.pending.iter_mut().for_each(|pending| pending.deadline = Some(*deadline));
+                for pending in thread.pending.iter_mut() {
+                    pending.deadline = Some(*deadline);
+                }
             }
         }
     }

@@ -114,9 +114,9 @@ fn translate_call(node: &Node, id: ThreadId, call: &Syscall) -> RealCall {
                 );
             }
             IdInput::SentCredentials(index) => {
-                find_credentials(memory, arguments[index])
-                    .into_iter()
-                    .for_each(|address| replace_word(address, IdKind::Task));
+                for address in find_credentials(memory, arguments[index]) {
+                    replace_word(address, IdKind::Task);
+                }
             }
         }
     }

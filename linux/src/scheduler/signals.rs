@@ -95,7 +95,11 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
     match signal {
         // The kernel only checks the call, because it could not tell this signal from that of the watchdog.
         SIGSTOP => real_call.arguments[signal_index] = 0,
-        SIGKILL => recipients.iter().for_each(|pid| release_robust_mutexes_of_process(node, *pid)),
+        SIGKILL => {
+            for pid in recipients.iter() {
+                release_robust_mutexes_of_process(node, *pid);
+            }
+        }
         _ => {}
     }
     // The kernel prefers the main thread as the recipient, but not while that thread is stopped.
@@ -122,8 +126,16 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
     match signal {
         // If the sender has died, too, the handling of its end reaps the others.
         SIGKILL if !matches!(action, Action::Stopped(_)) => reap_killed_processes(node),
-        SIGSTOP => recipients.into_iter().for_each(|pid| stop_process(node, pid, SIGSTOP)),
-        SIGCONT => recipients.into_iter().for_each(|pid| continue_process(node, pid)),
+        SIGSTOP => {
+            for pid in recipients {
+                stop_process(node, pid, SIGSTOP);
+            }
+        }
+        SIGCONT => {
+            for pid in recipients {
+                continue_process(node, pid);
+            }
+        }
         _ => {}
     }
     action

@@ -93,7 +93,9 @@ pub(crate) fn handle_timerfd_call(caller: &mut Caller<'_>, request: TimerfdCall)
     match request {
         TimerfdCall::Create => {
             let armed: Vec<Timerfd> = node.timerfds.descriptors.keys().copied().collect();
-            armed.into_iter().for_each(|timerfd| _ = find_or_forget(node, timerfd));
+            for timerfd in armed {
+                _ = find_or_forget(node, timerfd);
+            }
             Action::Continue
         }
         // The kernel reports a wrong descriptor or flag.

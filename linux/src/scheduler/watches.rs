@@ -178,7 +178,9 @@ impl Watches {
         };
         let mut has_events =
             self.epoll.is_some() && polled.last().is_some_and(|file| !file.revents().is_empty());
-        ready.iter().for_each(|id| self.remove(*id));
+        for id in ready.iter() {
+            self.remove(*id);
+        }
         while has_events && let Some(epoll) = &self.epoll {
             let mut buffer = [MaybeUninit::uninit(); EVENTS_PER_CALL];
             let Ok((events, _)) = epoll::wait(epoll, &mut buffer, Some(&Timespec::default())) else { break };
@@ -196,7 +198,9 @@ impl Watches {
         let watched = self.by_descriptor.range((pid, *fds.start(), 0)..);
         let closed = watched.take_while(|(watched_pid, fd, _)| *watched_pid == pid && fds.contains(fd));
         let threads: Vec<ThreadId> = closed.map(|(_, _, id)| *id).collect();
-        threads.iter().for_each(|id| self.remove(*id));
+        for id in threads.iter() {
+            self.remove(*id);
+        }
         threads
     }
 

@@ -137,7 +137,9 @@ fn ask_network(
 ) -> Option<io::Result<SocketOutcome>> {
     let sockets = sockets.as_mut()?;
     let outcome = sockets.handle_call(&to_network_caller(caller), request);
-    sockets.gaps.drain(..).for_each(|gap| caller.notes().add_gap(gap));
+    for gap in sockets.gaps.drain(..) {
+        caller.notes().add_gap(gap);
+    }
     Some(outcome)
 }
 

@@ -127,7 +127,9 @@ impl<C: HashState> Hasher for Words<C> {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let (words, tail) = bytes.as_chunks::<8>();
-        words.iter().for_each(|word| self.write_u64(u64::from_le_bytes(*word)));
+        for word in words.iter() {
+            self.write_u64(u64::from_le_bytes(*word));
+        }
         if !tail.is_empty() {
             // Packs the remaining bytes into a little-endian word.
             // For so few bytes, a loop is faster than `memcpy`.

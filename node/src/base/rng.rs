@@ -349,7 +349,9 @@ impl PairCounts {
         if self.inserted_count == 0 {
             self.next_epoch();
         }
-        pairs[self.inserted_count..].iter().for_each(|pair| self.add(*pair));
+        for pair in pairs[self.inserted_count..].iter() {
+            self.add(*pair);
+        }
         self.inserted_count = pairs.len();
         let slot = self.slots[self.find_slot(pair)];
         if slot.epoch == self.epoch { slot.count.into() } else { 0 }

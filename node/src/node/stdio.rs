@@ -246,7 +246,9 @@ impl Stdio {
         let open_requests = BTreeMap::new();
         let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
         if let InitState::Waiting { lines, .. } = std::mem::replace(&mut self.state, running) {
-            lines.iter().for_each(|text| self.handle_line(text, now));
+            for text in lines.iter() {
+                self.handle_line(text, now);
+            }
         }
     }
 

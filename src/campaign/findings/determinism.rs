@@ -119,7 +119,9 @@ impl DiffKind {
         }
         let (Some(a), Some(b)) = (a.get("body"), b.get("body")) else { return DiffKind::Order };
         let mut sorted_bodies = [a.clone(), b.clone()];
-        sorted_bodies.iter_mut().for_each(sort_recursively);
+        for body in sorted_bodies.iter_mut() {
+            sort_recursively(body);
+        }
         if sorted_bodies[0] == sorted_bodies[1] || !is_same("src") || !is_same("dst") {
             // The order within the message differs, or another message comes first.
             return DiffKind::Order;
@@ -149,14 +151,18 @@ impl DiffKind {
 fn sort_recursively(value: &mut Value) {
     match value {
         Value::Array(elements) => {
-            elements.iter_mut().for_each(sort_recursively);
+            for element in elements.iter_mut() {
+                sort_recursively(element);
+            }
             let mut by_text: Vec<_> =
                 elements.drain(..).map(|element| (element.to_string(), element)).collect();
             by_text.sort_by(|(a, _), (b, _)| a.cmp(b));
             elements.extend(by_text.into_iter().map(|(_, element)| element));
         }
         Value::Object(fields) => {
-            fields.values_mut().for_each(sort_recursively);
+            for field in fields.values_mut() {
+                sort_recursively(field);
+            }
             // An object may be a serialized map, whose keys have the map's order.
             fields.sort_keys();
         }

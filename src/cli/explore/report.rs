@@ -173,7 +173,9 @@ fn format_text(
         format_conclusion(scope, results, Wording::Deviations)
     );
     let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
-    remaining_runs.iter().for_each(|remaining_runs| row("missing", remaining_runs));
+    for remaining_runs in remaining_runs.iter() {
+        row("missing", remaining_runs);
+    }
     write_bounds(scope, &mut row);
     match breaking_run.map(|breaking_run| &breaking_run.saved) {
         Some(Ok((path, replay))) => {

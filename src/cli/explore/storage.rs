@@ -103,7 +103,9 @@ impl StoredPart {
     }
 
     pub(super) fn add_to(&self, results: &mut ExploreResults, deviations: u32) {
-        self.runs.iter().for_each(|runs| results.add(deviations, runs.clone()));
+        for runs in self.runs.iter() {
+            results.add(deviations, runs.clone());
+        }
     }
 }
 

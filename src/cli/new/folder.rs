@@ -49,7 +49,9 @@ pub(super) fn write_new_files<'a>(files: impl Iterator<Item = (PathBuf, &'a str)
     }
     for (index, (path, text)) in files.iter().enumerate() {
         write_file(path, text).map_err(|error| {
-            files[..=index].iter().for_each(|(written, _)| _ = std::fs::remove_file(written));
+            for (written, _) in files[..=index].iter() {
+                _ = std::fs::remove_file(written);
+            }
             Failure::file(path, &error)
         })?;
     }

@@ -199,7 +199,9 @@ impl RealTimeTest<'_> {
             judgement.verdict = Verdict::Unknown;
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));
         }
-        copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut judgement));
+        for copy_counter in copy_counter.iter() {
+            copy_counter.add_figures(&mut judgement);
+        }
         judgement.set_programs(incidents);
         judgement.programs.forwarding = find_forwarding(&judgement, &recording, &self.scenario(seed));
         let mut summary = Summary { storm_end, settled, warnings, ..judgement };

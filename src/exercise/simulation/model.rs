@@ -80,7 +80,9 @@ impl Model {
             for node in list_nodes(senders) {
                 let peers = self.draw_peers(question, 1 << node, informers[node], stream);
                 if before & (1 << node) != 0 {
-                    list_nodes(peers & !informed).for_each(|peer| informers[peer] = 1 << node);
+                    for peer in list_nodes(peers & !informed) {
+                        informers[peer] = 1 << node;
+                    }
                     informed |= peers;
                 } else if before & peers != 0 {
                     informed |= 1 << node;

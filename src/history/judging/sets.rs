@@ -67,7 +67,9 @@ fn judge_key<W: ReadsSet>(
     let Some(mut entries) = strict_entries.filter(|_| summary.verdict == Verdict::Pass) else {
         return summary;
     };
-    others.into_iter().for_each(|read| entries[read].phase = Phase::Final);
+    for read in others {
+        entries[read].phase = Phase::Final;
+    }
     let mut strict = judge_final_reads::<W>(history, entries, last_read);
     match (strict.problems.first().filter(|_| strict.verdict == Verdict::Fail), last_reads) {
         (Some(_), LastReads::Final) => {

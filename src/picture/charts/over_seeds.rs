@@ -132,8 +132,12 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
         drawing.text(x(p50), top + 57, Anchor::Middle, "", &format_value(column, p50));
         let mut dots = String::new();
         let mut ticks = String::new();
-        setting.dots().for_each(|(value, jitter)| _ = write!(dots, "M{} {}h0", x(value), 20 + jitter));
-        setting.tail_marks().for_each(|(_, value)| _ = write!(ticks, "M{} 17v18", x(value)));
+        for (value, jitter) in setting.dots() {
+            _ = write!(dots, "M{} {}h0", x(value), 20 + jitter);
+        }
+        for (_, value) in setting.tail_marks() {
+            _ = write!(ticks, "M{} 17v18", x(value));
+        }
         let ends = setting.interval.map(|ends| ends.map(x));
         let bar = ends.map_or(String::new(), |[low, high]| format!("M{low} 35v10m0 -5H{high}m0 -5v10"));
         let (pale, solid) =

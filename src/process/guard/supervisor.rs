@@ -165,7 +165,9 @@ fn kill_all(node_pid: Pid) {
             // Some children are still alive.
             Ok(None) => {
                 if start.elapsed() > USUAL_EXIT_TIME {
-                    list_descendants().into_iter().for_each(|pid| _ = kill_process(pid, Signal::KILL));
+                    for pid in list_descendants() {
+                        _ = kill_process(pid, Signal::KILL);
+                    }
                 }
                 std::thread::sleep(Duration::from_millis(1));
             }
@@ -178,7 +180,9 @@ fn kill_all(node_pid: Pid) {
 fn signal_all(node_pid: Pid, signal: Signal) {
     // Errors are ignored: the node may already have exited.
     _ = kill_process_group(node_pid, signal);
-    list_descendants().into_iter().for_each(|pid| _ = kill_process(pid, signal));
+    for pid in list_descendants() {
+        _ = kill_process(pid, signal);
+    }
 }
 
 /// Returns all descendants of this process, as listed in /proc.

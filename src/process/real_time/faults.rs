@@ -38,8 +38,16 @@ impl Runner<'_> {
             match transition.kind {
                 TransitionKind::Begin => self.begin_fault(index, now),
                 TransitionKind::End => self.end_fault(index, now)?,
-                TransitionKind::Stop => self.targets(index).iter().for_each(|node| self.pause(*node, now)),
-                TransitionKind::Run => self.targets(index).iter().for_each(|node| self.resume(*node, now)),
+                TransitionKind::Stop => {
+                    for node in self.targets(index).iter() {
+                        self.pause(*node, now);
+                    }
+                }
+                TransitionKind::Run => {
+                    for node in self.targets(index).iter() {
+                        self.resume(*node, now);
+                    }
+                }
             }
         }
         Ok(())
@@ -172,7 +180,9 @@ impl Runner<'_> {
         host.incarnation += 1;
         self.counters.crashes += 1;
         // If a restarted node is killed again before it answers `init`, the inputs buffered for it are lost.
-        self.backlogs.close_queue(node).iter().for_each(|input| self.drop_input(input, Cause::Down));
+        for input in self.backlogs.close_queue(node).iter() {
+            self.drop_input(input, Cause::Down);
+        }
     }
 
     /// Ends one of the faults that keep a node down, and starts a new process if no other one remains.

@@ -290,7 +290,9 @@ impl Runner<'_> {
             Ok(message) => message,
             Err((kind, text)) => return self.report_violation(node, kind, text),
         };
-        warnings.into_iter().for_each(|(kind, text)| self.report_violation(node, kind, text));
+        for (kind, text) in warnings {
+            self.report_violation(node, kind, text);
+        }
         if let Err((kind, text)) = self.open_requests.check_sender(src, line) {
             return self.report_violation(node, kind, text);
         }

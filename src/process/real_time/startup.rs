@@ -43,14 +43,18 @@ impl Runner<'_> {
         }
         if self.judge.tells_topology() {
             shuffled_nodes.retain(|node| self.host(*node).stage == StartupStage::AwaitsTopology);
-            shuffled_nodes.iter().for_each(|node| self.send_topology(*node));
+            for node in shuffled_nodes.iter() {
+                self.send_topology(*node);
+            }
             self.wait_for_answers(&shuffled_nodes, StartupRound::Topology, interrupt)?;
         }
         self.run_started_at.get_or_init(read_clock);
         for host in &mut self.hosts {
             host.cpu_samples.clear();
         }
-        shuffled_nodes.iter().for_each(|node| self.sample_cpu(*node));
+        for node in shuffled_nodes.iter() {
+            self.sample_cpu(*node);
+        }
         Ok(())
     }
 
@@ -147,7 +151,9 @@ impl Runner<'_> {
             self.open_requests.disconnect(client);
             // If the node has restarted, deliver the messages and requests that arrived before it answered
             // its new `init`.
-            self.backlogs.close_queue(node).into_iter().for_each(|input| self.deliver_input(input));
+            for input in self.backlogs.close_queue(node) {
+                self.deliver_input(input);
+            }
         }
         let stage = check_startup_reply(round, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(node, ViolationKind::RefusesToStart, text);

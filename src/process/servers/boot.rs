@@ -81,7 +81,9 @@ impl Servers {
     /// Returns the setup for the scenario. If the servers are not ready, it is empty.
     fn end_boot(&mut self, boot_time: Span, mut setup: Setup<ExternalNode>) -> Setup<ExternalNode> {
         if let Some(disks) = &self.site.machines.disks {
-            self.readiness.first_nodes.iter().for_each(|node| disks.end_syncs_of(*node));
+            for node in self.readiness.first_nodes.iter() {
+                disks.end_syncs_of(*node);
+            }
         }
         self.site.run.boot_time = Some(boot_time);
         if self.readiness.stage != Stage::Running || self.site.run.first_violation().is_some() {
@@ -95,7 +97,9 @@ impl Servers {
         self.booted = std::mem::take(&mut self.site.machines.processes);
         self.site.agenda.move_earlier(boot_time);
         self.clients.links.network = new_links(&setup, setup.reseed);
-        (0..self.site.faults.list.len()).for_each(|index| self.schedule_fault(index));
+        for index in 0..self.site.faults.list.len() {
+            self.schedule_fault(index);
+        }
         if let Some(inspection) = &self.site.run.inspection {
             self.site.agenda.add(inspection.at, Event::Timer(inspection.node, Timer::Tick));
         }

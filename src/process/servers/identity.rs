@@ -49,7 +49,11 @@ pub(super) fn list_data_words(history: &[Entry<Body, Body>]) -> IndexSet<String>
 fn collect_texts(value: &Value, min_bytes: usize, words: &mut IndexSet<String>) {
     match value {
         Value::String(text) if text.len() >= min_bytes => _ = words.insert(text.to_lowercase()),
-        Value::Array(items) => items.iter().for_each(|item| collect_texts(item, min_bytes, words)),
+        Value::Array(items) => {
+            for item in items.iter() {
+                collect_texts(item, min_bytes, words);
+            }
+        }
         Value::Object(fields) => {
             for (_, field) in fields.iter().filter(|(key, _)| *key != "type") {
                 collect_texts(field, min_bytes, words);

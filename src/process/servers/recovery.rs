@@ -115,7 +115,9 @@ pub(super) fn judge(ending: &Ending, baseline: &Baseline) -> Vec<Doubt> {
     }
 
     if ending.has_lasting_faults {
-        doubts.iter_mut().for_each(|doubt| doubt.severity = Severity::Warning);
+        for doubt in doubts.iter_mut() {
+            doubt.severity = Severity::Warning;
+        }
     }
     doubts.sort_by_key(|doubt| std::cmp::Reverse(doubt.severity));
     doubts

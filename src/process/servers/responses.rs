@@ -76,7 +76,10 @@ impl Clients {
         if site.deployment.clients.http.is_some()
             && let Some(SecretsLine { secrets }) = SecretsLine::parse(line)
         {
-            return secrets.iter().for_each(|secret| site.run.secrets.add(secret));
+            for secret in secrets.iter() {
+                site.run.secrets.add(secret);
+            }
+            return;
         }
         if site.deployment.clients.http.is_some() && line == PAGE_LINE.as_bytes() {
             return self.begin_next_page(site, index, ctx.host_time());

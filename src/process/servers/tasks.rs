@@ -76,7 +76,9 @@ impl TaskEnd {
 
 fn to_last_lines(lines: &[Vec<u8>]) -> Vec<String> {
     let mut log = StderrLog::default();
-    lines.iter().for_each(|line| log.add(&[line, &b"\n"[..]].concat()));
+    for line in lines.iter() {
+        log.add(&[line, &b"\n"[..]].concat());
+    }
     log.last_lines()
 }
 

@@ -103,7 +103,9 @@ fn lines_reach_the_queue_whole_and_bounded() {
     let queue = LogQueue::default();
     let mut log = StderrLog::default();
     let startup: String = (0..200_000).map(|number| format!("line {number}\n")).collect();
-    startup.as_bytes().chunks(MAX_CHUNK_BYTES).for_each(|chunk| log.add(chunk));
+    for chunk in startup.as_bytes().chunks(MAX_CHUNK_BYTES) {
+        log.add(chunk);
+    }
     assert!(log.unassigned_text().len() <= MAX_UNASSIGNED_BYTES);
     log.assign_to(Destination { queue: Some(queue.clone()), ..nowhere() });
     assert_eq!(queue.take().last().unwrap().text, "line 199999");

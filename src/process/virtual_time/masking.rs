@@ -179,7 +179,9 @@ impl MaskedLog {
     fn release(&self, secrets: &Secrets) {
         let state = std::mem::replace(&mut *lock(&self.state), LogState::Released(Box::new(secrets.clone())));
         if let LogState::Held(entries) = state {
-            entries.into_iter().for_each(|entry| self.write(entry));
+            for entry in entries {
+                self.write(entry);
+            }
         }
     }
 

@@ -244,7 +244,9 @@ impl MessageNodes {
             Ok(message) => message,
             Err((kind, text)) => return run.report_violation(kind, text, ctx),
         };
-        warnings.into_iter().for_each(|(kind, text)| run.report_violation(kind, text, ctx));
+        for (kind, text) in warnings {
+            run.report_violation(kind, text, ctx);
+        }
         if let Err((kind, text)) = self.open_requests.check_sender(src, line) {
             return run.report_violation(kind, text, ctx);
         }

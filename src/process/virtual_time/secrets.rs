@@ -36,7 +36,9 @@ pub(crate) struct Secrets {
 impl Secrets {
     pub(super) fn new(values: &[String]) -> Secrets {
         let mut secrets = Secrets::default();
-        values.iter().for_each(|value| secrets.add(value));
+        for value in values.iter() {
+            secrets.add(value);
+        }
         secrets
     }
 

@@ -198,7 +198,9 @@ impl SingleRun<'_> {
         }
         recovery.extend_run(&mut summary, held, reborrow(&mut observer));
         if let Some(hang) = &summary.programs.hang {
-            hang.waits.iter().for_each(|wait| observer.see(hang.observed_at, &wait.as_event()));
+            for wait in hang.waits.iter() {
+                observer.see(hang.observed_at, &wait.as_event());
+            }
         }
         RunResult { summary, injection_points, shortage: shortage::take().or(shortage), secrets }
     }

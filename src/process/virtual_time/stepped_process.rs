@@ -111,8 +111,12 @@ impl TimerUpdates {
 
     pub(crate) fn apply(&self, ctx: &mut NodeContext<'_>) {
         // Cancel first, because a timer may be cancelled and set again in one step.
-        self.cancel.iter().for_each(|timer| ctx.cancel_timer(*timer));
-        self.timers.iter().for_each(|(timer, delay)| ctx.set_timer(*timer, *delay));
+        for timer in self.cancel.iter() {
+            ctx.cancel_timer(*timer);
+        }
+        for (timer, delay) in self.timers.iter() {
+            ctx.set_timer(*timer, *delay);
+        }
     }
 }
 

@@ -19,7 +19,9 @@ pub(super) fn convert(json: &str) -> Edn {
 /// Formats a text as an EDN string. Characters that a terminal does not show are escaped.
 pub(super) fn quoted(text: &str) -> String {
     let mut edn = "\"".to_owned();
-    text.chars().for_each(|c| push_escaped(c, &mut edn));
+    for c in text.chars() {
+        push_escaped(c, &mut edn);
+    }
     edn + "\""
 }
 
@@ -137,7 +139,9 @@ fn push_escaped(c: char, edn: &mut String) {
         // Ask `Debug` whether `c` is invisible.
         // Prepend `a`, because `Debug` would also escape a leading combining accent.
         c if format!("{:?}", format!("a{c}")).contains('\\') => {
-            c.encode_utf16(&mut [0; 2]).iter().for_each(|unit| edn.push_str(&format!("\\u{unit:04x}")));
+            for unit in c.encode_utf16(&mut [0; 2]).iter() {
+                edn.push_str(&format!("\\u{unit:04x}"));
+            }
         }
         c => edn.push(c),
     }

@@ -131,7 +131,9 @@ impl Reader {
             "fault_begins" if line["what"]["for"] == "ever" => {
                 let fault = &line["what"]["fault"];
                 let hangs = names(&fault["pause"]).into_iter().chain(names(&fault["suspend"]));
-                hangs.for_each(|node| self.on_node_down(now, &node, FAILURE));
+                for node in hangs {
+                    self.on_node_down(now, &node, FAILURE);
+                }
             }
             "invoke"
                 if line["body"]["type"] == "leave"

@@ -72,7 +72,9 @@ fn assert_enumerated(setting: &Setting, until: u32) {
     let end = &seen.informed[until as usize];
     let informed = answer.informed.as_ref().unwrap();
     assert_eq!(informed.len(), nodes + 1);
-    (0..=nodes).for_each(|i| close(informed[i], end[i], &format!("P({i} informed)")));
+    for i in 0..=nodes {
+        close(informed[i], end[i], &format!("P({i} informed)"));
+    }
     let mean = |p: &[f64]| (0..=nodes).map(|i| i as f64 * p[i]).sum::<f64>();
     close(answer.mean_informed, mean(end), "mean");
     let variance = (0..=nodes).map(|i| (i as f64 - mean(end)).powi(2) * end[i]).sum::<f64>();
@@ -105,7 +107,9 @@ fn assert_enumerated(setting: &Setting, until: u32) {
 fn for_each_small_setting(mode: Mode, most_nodes: u64, check: impl Fn(Setting)) {
     for loss in [0.0, 0.3, 1.0] {
         for nodes in 2..=most_nodes {
-            (0..=nodes).for_each(|fanout| check(setting(mode, nodes, fanout, None, loss)));
+            for fanout in 0..=nodes {
+                check(setting(mode, nodes, fanout, None, loss));
+            }
         }
     }
 }

@@ -123,7 +123,11 @@ impl Node for FaultyCounter {
                 self.set(add(delta, (now.0, up, down)));
             }
             Message::Changed { now, .. } => self.merge(now, ctx),
-            Message::State { slots } => slots.into_iter().for_each(|entry| self.merge(entry, ctx)),
+            Message::State { slots } => {
+                for entry in slots {
+                    self.merge(entry, ctx);
+                }
+            }
         }
     }
 

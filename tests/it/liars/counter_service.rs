@@ -102,7 +102,9 @@ impl Node for FaultyServiceClient {
         };
         match self.pending.remove(&question).unwrap() {
             Step::Add(_, call) if answer.is_ok() => {
-                call.into_iter().for_each(|call| ctx.reply(call, Response::AddOk));
+                for call in call {
+                    ctx.reply(call, Response::AddOk);
+                }
             }
             Step::Add(delta, call) => self.ask(Step::Reread(delta, call), ctx),
             Step::Reread(delta, call) => {

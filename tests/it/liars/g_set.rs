@@ -60,7 +60,9 @@ impl Node for FaultySet {
     }
 
     fn on_message(&mut self, _: NodeId, Message::State { elements }: Message, ctx: &mut Context<'_, Self>) {
-        elements.into_iter().for_each(|element| self.write(element, ctx));
+        for element in elements {
+            self.write(element, ctx);
+        }
     }
 
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {

@@ -111,7 +111,9 @@ impl<S: Store> Node for FaultyStore<S> {
             }
             Message::Response { number, txn } => {
                 let call = self.calls.remove(&number);
-                call.into_iter().for_each(|call| ctx.reply(call, Response::TxnOk { txn: txn.clone() }));
+                for call in call {
+                    ctx.reply(call, Response::TxnOk { txn: txn.clone() });
+                }
             }
         }
     }

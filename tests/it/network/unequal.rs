@@ -30,7 +30,11 @@ fn flood(changes: &Value) -> Value {
 
 fn merge(target: &mut Value, changes: &Value) {
     match changes.as_object().filter(|_| target.is_object()) {
-        Some(fields) => fields.iter().for_each(|(key, value)| merge(&mut target[key], value)),
+        Some(fields) => {
+            for (key, value) in fields.iter() {
+                merge(&mut target[key], value);
+            }
+        }
         None => *target = changes.clone(),
     }
 }

@@ -84,7 +84,9 @@ fn lines<'a>(name: &str, arguments: impl Iterator<Item = &'a Arg>) -> Vec<Vec<St
             lines.extend(values(argument).iter().map(|ways| ways.iter().map(line).collect()));
         };
         if !argument.is_positional() {
-            spellings(argument).iter().for_each(|spelling| add(spelling, 1));
+            for spelling in spellings(argument).iter() {
+                add(spelling, 1);
+            }
             continue;
         }
         let several = usize::from(argument.get_num_args().is_some_and(|number| number.max_values() > 1));

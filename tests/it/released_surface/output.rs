@@ -48,12 +48,16 @@ pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .collect();
-        names.iter().for_each(|name| workspace.write(name, std::fs::read(folder.join(name)).unwrap()));
+        for name in names.iter() {
+            workspace.write(name, std::fs::read(folder.join(name)).unwrap());
+        }
         workspace.shell("PATH=${RUMORMILL%/*}:$PATH sh script.sh");
         if workspace.path("merge-hunts.json").exists() {
             workspace.shell(HUNT_WITH_WARNING);
         }
-        names.iter().for_each(|name| std::fs::remove_file(workspace.path(name)).unwrap());
+        for name in names.iter() {
+            std::fs::remove_file(workspace.path(name)).unwrap();
+        }
         list_files(&workspace.path(""), "", &mut found);
     }
     found
@@ -106,7 +110,9 @@ fn list_keys(value: &Value, path: &str, found: &mut BTreeSet<String>) {
         Value::Number(_) => "number",
         Value::String(_) => "string",
         Value::Array(items) => {
-            items.iter().for_each(|item| list_keys(item, &format!("{path}[]"), found));
+            for item in items.iter() {
+                list_keys(item, &format!("{path}[]"), found);
+            }
             "array"
         }
         Value::Object(fields) => {

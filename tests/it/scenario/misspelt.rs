@@ -350,10 +350,9 @@ fn all_words(schema: &Value) -> Vec<String> {
                     }
                 }
                 ("oneOf" | "anyOf", Value::Array(parts)) => {
-                    parts
-                        .iter()
-                        .enumerate()
-                        .for_each(|(at, part)| collect(part, &format!("{pointer}/{at}"), words));
+                    for (at, part) in parts.iter().enumerate() {
+                        collect(part, &format!("{pointer}/{at}"), words);
+                    }
                 }
                 ("items", part) => collect(part, &pointer, words),
                 _ => {}

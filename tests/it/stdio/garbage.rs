@@ -251,7 +251,9 @@ impl Model {
                 let values =
                     list(incoming.field("messages")?)?.into_iter().map(value).collect::<Option<Vec<_>>>()?;
                 numbers(incoming.field("want")?)?;
-                values.into_iter().for_each(|value| self.keep(value));
+                for value in values {
+                    self.keep(value);
+                }
                 Some(Effect::Changed)
             }
         }

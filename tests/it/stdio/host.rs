@@ -74,7 +74,9 @@ impl Node for Mirror {
                 let neighbours = ctx.neighbours().iter().collect();
                 let seen = Response::Seen { me: ctx.me(), neighbours, heard: self.heard.clone() };
                 // The host sends answers to clients before messages to peers.
-                ctx.neighbours().iter().for_each(|peer| ctx.send(peer, Message::Hello));
+                for peer in ctx.neighbours().iter() {
+                    ctx.send(peer, Message::Hello);
+                }
                 ctx.reply(call, seen);
             }
             Request::Wait => {
@@ -100,7 +102,9 @@ impl Node for Mirror {
     }
 
     fn on_timer(&mut self, _: Timer, ctx: &mut Context<'_, Mirror>) {
-        self.waiting.drain(..).for_each(|call| ctx.reply(call, Response::Waited));
+        for call in self.waiting.drain(..) {
+            ctx.reply(call, Response::Waited);
+        }
     }
 
     fn durable(&self) -> &() {

@@ -378,13 +378,17 @@ fn the_number_of_lines_that_wait_for_init_is_limited() {
         read.last().unwrap().content.matches(", ").count() - 1
     };
     let mut host = gossip_without_repair();
-    (0..5_000).for_each(|value| host.line(rumor(&value.to_string()).as_bytes(), Time::ZERO));
+    for value in 0..5_000 {
+        host.line(rumor(&value.to_string()).as_bytes(), Time::ZERO);
+    }
     assert_eq!(host.skipped(), 5_000 - MAX_QUEUED_LINES as u64);
     assert_eq!(known(&mut host), MAX_QUEUED_LINES);
 
     let mut host = gossip_without_repair();
     let long = "x".repeat(50_000);
-    (0..100).for_each(|value| host.line(rumor(&format!("\"{value} {long}\"")).as_bytes(), Time::ZERO));
+    for value in 0..100 {
+        host.line(rumor(&format!("\"{value} {long}\"")).as_bytes(), Time::ZERO);
+    }
     assert_eq!(known(&mut host), MAX_QUEUED_BYTES / rumor(&format!("\"99 {long}\"")).len());
 
     // A line that can never fit is dropped alone.

@@ -104,7 +104,9 @@ fn two_served_nodes_gossip_and_repair_losses() {
         r#"{"type": "read_ok", "messages": ["told", null, {"a": 1e400}], "in_reply_to": 9"#
     );
     let delivered = pair.delivered;
-    (0..10).for_each(|_| pair.tick());
+    for _ in 0..10 {
+        pair.tick();
+    }
     assert_eq!(pair.delivered - delivered, 10, "equal nodes have nothing to say but their sums");
 }
 
@@ -144,7 +146,9 @@ fn large_differences_are_sent_in_lines_of_valid_length() {
         pair.ask("n1", &format!(r#"{{"type": "broadcast", "message": {value}, "msg_id": 2}}"#));
     }
     pair.ask("n2", READ);
-    (0..20).for_each(|_| pair.tick());
+    for _ in 0..20 {
+        pair.tick();
+    }
     assert!(pair.longest <= LONGEST_LINE, "a line of {} bytes", pair.longest);
     assert_eq!(pair.ask("n1", READ), pair.ask("n2", READ));
 }

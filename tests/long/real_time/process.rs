@@ -108,9 +108,9 @@ fn each_mistake_is_reported_with_node_line_and_advice() {
     ];
     // They mostly wait, so all run in parallel.
     std::thread::scope(|scope| {
-        mistakes.into_iter().for_each(|(mistake, expected)| {
+        for (mistake, expected) in mistakes {
             _ = scope.spawn(move || assert_reported(mistake, expected, &run_faulty(mistake, &[])))
-        });
+        }
     });
 }
 
@@ -662,5 +662,9 @@ fn the_exit_status_of_a_node_is_reported() {
         let output = Workspace::new().run_verbose(test.into_iter().chain(rest));
         assert!(output.code != 0 && output.contains(expected), "{end}: {output:?}");
     };
-    std::thread::scope(|scope| ends.into_iter().for_each(|end| _ = scope.spawn(move || check(end))));
+    std::thread::scope(|scope| {
+        for end in ends {
+            scope.spawn(move || check(end));
+        }
+    });
 }

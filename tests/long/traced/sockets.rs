@@ -31,7 +31,9 @@ fn calls_give_the_results_of_real_sockets() {
     assert!(real.code == 0 && real.stderr.lines().count() > 50, "{real:?}");
     workspace.shell(&format!("{TEST} -w echo --node-count 1 --time-limit 1 --logs logs --bin ./a.out"));
     let simulated = workspace.read("logs/n0.log");
-    real.stderr.lines().zip(simulated.lines()).for_each(|(real, simulated)| assert_eq!(real, simulated));
+    for (real, simulated) in real.stderr.lines().zip(simulated.lines()) {
+        assert_eq!(real, simulated);
+    }
     assert_eq!(real.stderr, simulated);
 }
 

@@ -152,7 +152,9 @@ fn published_figures_of_small_clusters_are_met() {
 #[test]
 fn published_figures_of_large_values_are_met() {
     let sizes = WAKU_SIZES.into_iter().take(few_or_many(1, 3) as usize);
-    sizes.for_each(|size| assert_met(&waku(size, few_or_many(1, 5), Scale::Full)));
+    for size in sizes {
+        assert_met(&waku(size, few_or_many(1, 5), Scale::Full));
+    }
 }
 
 #[test]

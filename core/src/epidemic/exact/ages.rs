@@ -154,7 +154,9 @@ impl StateEncoding {
     /// Returns the distribution of the number of uninformed nodes.
     fn marginal(self, states: &[(u128, f64)], nodes: usize) -> Mass {
         let mut marginal = Mass::empty(nodes, 0);
-        states.iter().for_each(|&(state, p)| marginal.add(self.uninformed(state), p));
+        for &(state, p) in states.iter() {
+            marginal.add(self.uninformed(state), p);
+        }
         marginal
     }
 }
@@ -170,7 +172,9 @@ fn merge_states(mut states: Vec<(u128, f64)>, mass: &mut Mass) -> Result<Vec<(u1
         }
         is_same
     });
-    states.iter().filter(|(_, p)| *p < MIN_MASS).for_each(|(_, p)| mass.dropped += p);
+    for (_, p) in states.iter().filter(|(_, p)| *p < MIN_MASS) {
+        mass.dropped += p;
+    }
     states.retain(|(_, p)| *p >= MIN_MASS);
     if states.len() > MAX_AGE_STATES { Err(NoAnswer::TooLarge) } else { Ok(states) }
 }

@@ -213,7 +213,9 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     let min = min as usize;
     let max = max as usize;
     let sum: f64 = pmf[min..=max].iter().sum();
-    pmf[min..=max].iter_mut().for_each(|p| *p /= sum);
+    for p in pmf[min..=max].iter_mut() {
+        *p /= sum;
+    }
     (min, max)
 }
 

@@ -133,7 +133,9 @@ impl TrialSums {
 /// Returns the moments of a histogram that maps each value to its number of occurrences.
 fn moments(counts: &BTreeMap<u64, u64>) -> Moments {
     let mut moments = Moments::default();
-    counts.iter().for_each(|(value, count)| moments.add_repeated(*value, *count));
+    for (value, count) in counts.iter() {
+        moments.add_repeated(*value, *count);
+    }
     moments
 }
 
@@ -156,5 +158,7 @@ fn rounds_to_all(counts: &BTreeMap<u64, u64>) -> Option<RoundsToAll> {
 }
 
 fn add_counts(totals: &mut BTreeMap<u64, u64>, counts: &BTreeMap<u64, u64>) {
-    counts.iter().for_each(|(key, count)| *totals.entry(*key).or_default() += count);
+    for (key, count) in counts.iter() {
+        *totals.entry(*key).or_default() += count;
+    }
 }

@@ -112,7 +112,9 @@ fn in_the_eventual_store_the_last_write_wins() {
         services.ask(Service::LwwKv, 0, r#"{"type": "write", "key": 1, "value": "a"}"#);
         let first_read = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#);
         misses += u32::from(first_read.contains("20"));
-        (0..40).for_each(|_| _ = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#));
+        for _ in 0..40 {
+            _ = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#);
+        }
         let response = services.ask(Service::LwwKv, 2, r#"{"type": "read", "key": 1}"#);
         assert_eq!(response, r#"{"type": "read_ok", "value": "a"}"#);
         let cas = r#"{"type": "cas", "key": 9, "from": 0, "to": 1, "create_if_not_exists": true}"#;

@@ -86,7 +86,9 @@ impl Proposal {
 
     /// Applies the batches to `register`, and proposes the result.
     fn start_phase_2(&mut self, mut register: Register) {
-        self.batches.iter().for_each(|batch| register.serve(batch));
+        for batch in self.batches.iter() {
+            register.serve(batch);
+        }
         self.phase = PaxosPhase::Accepting { accepted: BTreeSet::new(), register };
     }
 

@@ -105,7 +105,9 @@ impl Mesh {
             }
         }
         if alive.is_some() {
-            self.peers().for_each(|peer| ctx.send(peer, Message::Alive));
+            for peer in self.peers() {
+                ctx.send(peer, Message::Alive);
+            }
         }
     }
 

@@ -9,7 +9,9 @@ use crate::solo::Solo;
 fn node(config: Config, mesh: impl IntoIterator<Item = u32>) -> Solo<GossipSub> {
     let mut node = Solo::<GossipSub>::new(config, NodeId(0), 21, 7);
     node.topology(&(1..=20).map(NodeId).collect::<Vec<_>>());
-    mesh.into_iter().for_each(|peer| _ = node.message(NodeId(peer), Message::Graft));
+    for peer in mesh {
+        _ = node.message(NodeId(peer), Message::Graft);
+    }
     node
 }
 
@@ -148,7 +150,9 @@ fn a_silent_neighbour_is_replaced_only_with_alive_and_may_return() {
     for (alive, is_kept) in [(None, true), (Some(secs(3)), false)] {
         let mut node = node(Config { alive, ..Config::default() }, 1..=6);
         for _ in 0..5 {
-            (2..=6).for_each(|peer| _ = node.message(NodeId(peer), Message::Alive));
+            for peer in 2..=6 {
+                _ = node.message(NodeId(peer), Message::Alive);
+            }
             node.elapse(secs(1));
         }
         let mesh: Vec<u32> = node.node().mesh().map(|peer| peer.0).collect();

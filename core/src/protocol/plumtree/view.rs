@@ -409,7 +409,9 @@ mod tests {
         let mut nodes: Vec<u32> = (0..300).collect();
         crate::base::rng::Key::new(2, "victims").stream().shuffle(&mut nodes);
         let (victims, live) = nodes.split_at(270);
-        victims.iter().for_each(|node| cluster.crash(*node));
+        for node in victims.iter() {
+            cluster.crash(*node);
+        }
         cluster.run_for(secs(20));
         assert_eq!(largest_component(&cluster, live), 30);
     }

@@ -134,7 +134,9 @@ impl Hash for Durable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.disk.hash(state);
         let lengths = self.streams().map(|(stream, id)| (stream, self.lengths.len_of(id)));
-        lengths.filter(|(_, length)| *length > 0).for_each(|length| length.hash(state));
+        for length in lengths.filter(|(_, length)| *length > 0) {
+            length.hash(state);
+        }
         self.values.hash(state);
     }
 }

@@ -44,7 +44,9 @@ impl Relay {
         // A push is a message that is neither a flush nor an answer. Its values must be forwarded to the hub.
         let is_push = message.flush.is_none() && message.answer.is_none();
         if is_push {
-            stream_ids.iter().for_each(|id| self.forwarded.insert(*id, ()));
+            for id in stream_ids.iter() {
+                self.forwarded.insert(*id, ());
+            }
         }
         let expects_ack = !message.data.is_empty() && !is_push;
         self.merge_batches(&stream_ids, message.data, ctx);
@@ -94,7 +96,9 @@ impl Relay {
         ctx: &mut Context<'_, Relay>,
     ) {
         let peer = self.peers.entry(from).or_default();
-        sender_lengths.iter().for_each(|(id, length)| peer.known.raise(*id, *length));
+        for (id, length) in sender_lengths.iter() {
+            peer.known.raise(*id, *length);
+        }
         peer.value_count = peer.value_count.max(message.count);
         peer.is_follower = message.hub == ctx.me();
         if let Some(clock) = message.clock {
@@ -144,7 +148,9 @@ impl Relay {
     ) {
         let overlap = usize::try_from(known_count).unwrap_or(usize::MAX);
         let mut values = values.into_iter();
-        values.by_ref().take(overlap).for_each(|value| ctx.emit(Event::Redundant { value }));
+        for value in values.by_ref().take(overlap) {
+            ctx.emit(Event::Redundant { value });
+        }
         if let Some(hops) = hops.filter(|_| values.len() > 0) {
             self.hops.insert(id, next_hop_count(hops));
         }

@@ -109,7 +109,9 @@ impl Relay {
         }
         ctx.set_timer(Timer::Heartbeat, self.silence_timeout);
         self.silence_timeout = MAX_SILENCE_TIMEOUT.min(self.silence_timeout + self.silence_timeout);
-        targets.into_iter().for_each(|peer| self.send_message(peer, SendPlan::QUERY, ctx));
+        for peer in targets {
+            self.send_message(peer, SendPlan::QUERY, ctx);
+        }
     }
 
     /// Sets the first timeout for a message from the hub. When it expires, the node queries the hub.

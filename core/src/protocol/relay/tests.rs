@@ -384,7 +384,9 @@ fn early_flushes_do_not_postpone_a_scheduled_message() {
     };
     flush(&mut leaf, 1_000);
     leaf.request(broadcast(1));
-    [1_400, 1_800, 2_200].into_iter().for_each(|ms| flush(&mut leaf, ms));
+    for ms in [1_400, 1_800, 2_200] {
+        flush(&mut leaf, ms);
+    }
     assert_eq!(sent_by, [1_800], "the message is sent between the flushes at 1400 and 1800 ms");
 }
 

@@ -62,7 +62,9 @@ impl VersionVector {
             self.0 = Arc::clone(&other.0);
         } else if !self.covers(other) {
             let lengths = self.lengths_mut(other.0.len());
-            lengths.iter_mut().zip(&*other.0).for_each(|(ours, other)| *ours = (*ours).max(*other));
+            for (ours, other) in lengths.iter_mut().zip(&*other.0) {
+                *ours = (*ours).max(*other);
+            }
         }
     }
 
@@ -124,7 +126,9 @@ mod tests {
 
     fn vector(lengths: &[u64]) -> VersionVector {
         let mut vector = VersionVector::default();
-        (0..).map(StreamId::from).zip(lengths).for_each(|(id, length)| vector.raise(id, *length));
+        for (id, length) in (0..).map(StreamId::from).zip(lengths) {
+            vector.raise(id, *length);
+        }
         vector
     }
 

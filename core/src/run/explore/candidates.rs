@@ -32,9 +32,15 @@ pub(super) fn possible_deviations(
                 for kind in &bounds.kinds {
                     match kind {
                         Kind::Lose => add(Deviation::Lose(Sent { from, to, at, nth })),
-                        Kind::Delay => arrival_times().for_each(|until| add(Deviation::Delay(late(until)))),
+                        Kind::Delay => {
+                            for until in arrival_times() {
+                                add(Deviation::Delay(late(until)));
+                            }
+                        }
                         Kind::Duplicate => {
-                            arrival_times().for_each(|until| add(Deviation::Duplicate(late(until))))
+                            for until in arrival_times() {
+                                add(Deviation::Duplicate(late(until)));
+                            }
                         }
                         Kind::Crash | Kind::Wipe | Kind::Pause => {}
                     }
@@ -49,8 +55,16 @@ pub(super) fn possible_deviations(
                         Kind::Crash if is_write => add(Deviation::Crash(outage(Side::After))),
                         // Only a crash depends on which writes survive.
                         Kind::Wipe | Kind::Pause if is_write => {}
-                        Kind::Crash => SIDES.iter().for_each(|side| add(Deviation::Crash(outage(*side)))),
-                        Kind::Wipe => SIDES.iter().for_each(|side| add(Deviation::Wipe(outage(*side)))),
+                        Kind::Crash => {
+                            for side in SIDES.iter() {
+                                add(Deviation::Crash(outage(*side)));
+                            }
+                        }
+                        Kind::Wipe => {
+                            for side in SIDES.iter() {
+                                add(Deviation::Wipe(outage(*side)));
+                            }
+                        }
                         // There is no pause after an input, because it would equal a pause before the next
                         // input.
                         Kind::Pause => add(Deviation::Pause(outage(Side::Before))),
@@ -87,7 +101,9 @@ fn delayed_arrival_times(points: &[InjectionPoint]) -> Vec<Option<Time>> {
         }
         let delayed_arrival = points[last_to_arrive].due + Span::from_nanos(1);
         let earlier = ungrouped[..group_len].iter().filter(|index| **index != last_to_arrive);
-        earlier.for_each(|index| delayed_arrivals[*index] = Some(delayed_arrival));
+        for index in earlier {
+            delayed_arrivals[*index] = Some(delayed_arrival);
+        }
         ungrouped = &ungrouped[group_len..];
     }
     delayed_arrivals

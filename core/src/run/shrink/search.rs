@@ -132,7 +132,9 @@ impl<'a> Search<'a> {
         let roles = self.protocol.role_layout(&scenario.protocol);
         let mut shrinker =
             Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
-        self.start.into_iter().for_each(|position| shrinker.move_to(position));
+        for position in self.start {
+            shrinker.move_to(position);
+        }
         let lost = lost_after_wipes(summary);
         let original = Subject { scenario, lost_after_wipes: lost.as_deref(), record: &record };
         let reference =

@@ -302,7 +302,9 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         groups.remove(index);
         // Explicit operations ignore the weights of clients. But the same nodes must be excused from the
         // final request.
-        groups.iter_mut().for_each(|group| group.clients = group.clients.filter(|weight| *weight == 0));
+        for group in groups.iter_mut() {
+            group.clients = group.clients.filter(|weight| *weight == 0);
+        }
         let candidate = Scenario { groups, ..scenario.clone() };
         if nodes_without_clients(&candidate) == nodes_without_clients(scenario) {
             candidates.push(candidate);

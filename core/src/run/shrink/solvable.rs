@@ -76,8 +76,16 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         // `None` means that all other nodes are neighbours.
         match neighbours.neighbours_of(node) {
             None if dead.is_empty() => return true,
-            None => members.iter().for_each(visit),
-            Some(peers) => peers.iter().for_each(|peer| visit(*peer)),
+            None => {
+                for node in members.iter() {
+                    visit(node);
+                }
+            }
+            Some(peers) => {
+                for peer in peers.iter() {
+                    visit(*peer);
+                }
+            }
         }
     }
     unreached_count == 0

@@ -28,7 +28,14 @@ pub(super) struct Repeater(Sender<Box<dyn FnOnce() + Send>>);
 impl Repeater {
     pub(super) fn spawn() -> std::io::Result<Repeater> {
         let (sender, tasks) = channel::<Box<dyn FnOnce() + Send>>();
-        spawn_and_wait(STACK_BYTES, Box::new(move || tasks.iter().for_each(|task| task())))?;
+        spawn_and_wait(
+            STACK_BYTES,
+            Box::new(move || {
+                for task in tasks.iter() {
+                    task();
+                }
+            }),
+        )?;
         Ok(Repeater(sender))
     }
 

@@ -78,7 +78,9 @@ impl Node for Pinger {
         log_input(ctx);
         let has_restarted = self.start_count > 1 && self.tick_count == 0;
         self.tick_count += 1;
-        ctx.peers().for_each(|peer| ctx.send(peer, Message::Ping { has_restarted }));
+        for peer in ctx.peers() {
+            ctx.send(peer, Message::Ping { has_restarted });
+        }
         ctx.set_timer((), Span::from_millis(50));
     }
 

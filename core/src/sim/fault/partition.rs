@@ -198,7 +198,9 @@ impl Fault {
                 let mut group_of = vec![rest; count as usize];
                 for (index, group) in groups.iter().enumerate() {
                     if let Group::Nodes(nodes) = group {
-                        nodes.iter().for_each(|node| group_of[node.index()] = Some(index as u32));
+                        for node in nodes.iter() {
+                            group_of[node.index()] = Some(index as u32);
+                        }
                     }
                 }
                 Some(Cut::Groups(group_of))

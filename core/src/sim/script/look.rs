@@ -201,7 +201,9 @@ impl Look {
         }
         self.own.awaited = Some(index);
         self.own.latest_client = Some(client);
-        self.open.values_mut().for_each(|(_, is_later)| *is_later = false);
+        for (_, is_later) in self.open.values_mut() {
+            *is_later = false;
+        }
 
         let request = &mut load.requests[index];
         request.at = now;

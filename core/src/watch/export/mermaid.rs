@@ -173,8 +173,12 @@ impl Diagram {
         clients.sort();
         nodes.sort();
         let mut names: Vec<String> = clients.iter().map(ToString::to_string).collect();
-        nodes.iter().for_each(|node| names.push(node.to_string()));
-        names.iter().for_each(|name| _ = writeln!(text, "  participant {name}"));
+        for node in nodes.iter() {
+            names.push(node.to_string());
+        }
+        for name in names.iter() {
+            _ = writeln!(text, "  participant {name}");
+        }
         let all_participants = match (names.first(), names.last()) {
             (Some(first), Some(last)) if first != last => format!("{first},{last}"),
             (Some(name), _) => name.clone(),

@@ -178,9 +178,15 @@ impl PerfettoEncoder {
         for index in sorted(self.pending.keys()) {
             self.end_operation(end, index, "no answer by the end of the run", "");
         }
-        sorted(self.faults.keys()).into_iter().for_each(|index| self.end_fault(end, index));
-        sorted(self.down_since.keys()).into_iter().for_each(|node| self.end_downtime(end, node));
-        sorted(self.paused_since.keys()).into_iter().for_each(|node| self.end_pause(end, node));
+        for index in sorted(self.faults.keys()) {
+            self.end_fault(end, index);
+        }
+        for node in sorted(self.down_since.keys()) {
+            self.end_downtime(end, node);
+        }
+        for node in sorted(self.paused_since.keys()) {
+            self.end_pause(end, node);
+        }
         for (group, name, _) in GROUPS {
             self.add_metadata((group, 0), "process", name, group.into());
         }

@@ -66,7 +66,9 @@ impl ValueHistory<'_> {
                 ValueSighting::Update(UpdateKind::Gone) => self.nodes[node.index()].has_value = false,
             }
         }
-        changes.for_each(|&(time, node, change)| self.apply_lifecycle_change(recording, time, node, change));
+        for &(time, node, change) in changes {
+            self.apply_lifecycle_change(recording, time, node, change);
+        }
         for (index, _) in recording.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &recording.messages[*index as usize];
             if let Some(cause) = message.dropped {

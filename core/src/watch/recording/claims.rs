@@ -72,7 +72,9 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
             }
             ClaimKind::NotInRead => {
                 if let Some(deliveries) = unconfirmed.swap_remove(&(node, value)) {
-                    deliveries.into_iter().for_each(|index| updates[index].how = UpdateKind::Ignored);
+                    for index in deliveries {
+                        updates[index].how = UpdateKind::Ignored;
+                    }
                 } else if values.is_holder(node, value) {
                     updates.push(update(UpdateKind::Gone));
                 }

@@ -167,7 +167,9 @@ impl Recorder {
         self.recording.news.clear();
         self.recording.missed.clear();
         self.last_reads.clear();
-        self.recording.operations.iter_mut().for_each(|operation| operation.value = None);
+        for operation in self.recording.operations.iter_mut() {
+            operation.value = None;
+        }
         self.ack_times.clear();
     }
 

@@ -265,7 +265,9 @@ impl HolderTracker<'_> {
         value.is_forgiven = true;
         if std::mem::replace(&mut self.is_overdue[index], false) {
             let members = self.members;
-            members.iter().for_each(|node| self.remove_missing(time, node));
+            for node in members.iter() {
+                self.remove_missing(time, node);
+            }
         }
     }
 

@@ -129,7 +129,9 @@ mod tests {
             texts.push(index, text);
         }
         assert_eq!((texts.first, texts.count, texts.lines.as_str()), (3, 2, "a b\nc\n"));
-        (5..1_000_000).for_each(|index| texts.push(index, &"ü".repeat(1_000)));
+        for index in 5..1_000_000 {
+            texts.push(index, &"ü".repeat(1_000));
+        }
         assert!(texts.lines.len() < MAX_STORED_BYTES + 2 * MAX_TEXT_BYTES && texts.count < 5_000);
     }
 

@@ -91,7 +91,9 @@ impl ValuePaths {
             }
         } else if json.starts_with('[') {
             let items = serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
-            items.iter().for_each(|item| self.scan(item.get(), path.child(""), depth + 1, values, matches));
+            for item in items.iter() {
+                self.scan(item.get(), path.child(""), depth + 1, values, matches);
+            }
         } else if json.starts_with('{') {
             let fields = serde_json::from_str::<Fields<'_>>(json).unwrap_or_default();
             for (key, item) in &fields {
@@ -120,7 +122,9 @@ mod tests {
         assert_eq!(add(&mut values, 0), Some(0));
         let first = r#"{"type": "tell", "msg_id": 0, "all": [{"it": 0, "hops": 1}]}"#;
         assert_eq!(find(&mut paths, &values, first), [0]);
-        (1..9).for_each(|value| _ = add(&mut values, value));
+        for value in 1..9 {
+            _ = add(&mut values, value);
+        }
         let later = r#"{"type": "tell", "msg_id": 4, "all": [{"it": 7, "hops": 3}, {"it": 5, "hops": 2}]}"#;
         assert_eq!(find(&mut paths, &values, later), [7, 5]);
         assert_eq!(find(&mut paths, &values, "[7]"), [] as [u32; 0]);

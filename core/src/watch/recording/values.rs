@@ -197,11 +197,15 @@ impl ValueTable {
 
     /// Records that a node lost all values.
     pub(super) fn wipe(&mut self, node: NodeId) {
-        self.values.iter_mut().for_each(|tracked| _ = tracked.holders.remove(node.index()));
+        for tracked in self.values.iter_mut() {
+            _ = tracked.holders.remove(node.index());
+        }
         self.known_counts.retain(|(holder, _), _| *holder != node);
     }
 
     pub(super) fn clear_holders(&mut self) {
-        self.values.iter_mut().for_each(|tracked| tracked.holders = BitSet::default());
+        for tracked in self.values.iter_mut() {
+            tracked.holders = BitSet::default();
+        }
     }
 }

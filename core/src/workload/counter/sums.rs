@@ -25,7 +25,9 @@ impl Sums {
         // Add small deltas first: their ranges merge, so large deltas have fewer ranges to duplicate.
         optional.sort_by_key(|delta| delta.unsigned_abs());
         let mut sums = Sums { ranges: vec![(definite, definite)], is_exact: true };
-        optional.iter().for_each(|delta| sums.add_optional((*delta).into()));
+        for delta in optional.iter() {
+            sums.add_optional((*delta).into());
+        }
         sums
     }
 

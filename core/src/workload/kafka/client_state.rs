@@ -56,7 +56,9 @@ impl ClientSession<Request, Response> for Consumers {
                 Phase::Storm => consumer.next_offsets = offsets,
                 // A client without keys reads all logs from the beginning in the final phase.
                 Phase::Final => {
-                    self.max_offsets.keys().for_each(|key| raise_offset(&mut consumer.next_offsets, key, 0))
+                    for key in self.max_offsets.keys() {
+                        raise_offset(&mut consumer.next_offsets, key, 0);
+                    }
                 }
             }
         }

@@ -72,7 +72,9 @@ impl<'a> KeyLogs<'a> {
                 }
             }
         }
-        logs.0.values_mut().for_each(KeyLog::assign_ranks);
+        for log in logs.0.values_mut() {
+            log.assign_ranks();
+        }
         logs
     }
 
@@ -121,7 +123,9 @@ impl<'a> KeyLog<'a> {
             let (_, owner) = same_offset[0];
             self.ranked.push(owner);
             widen_range(&mut self.messages[owner].owned_ranks, rank);
-            same_offset.iter().for_each(|(_, index)| widen_range(&mut self.messages[*index].all_ranks, rank));
+            for (_, index) in same_offset.iter() {
+                widen_range(&mut self.messages[*index].all_ranks, rank);
+            }
         }
     }
 

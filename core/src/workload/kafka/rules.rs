@@ -314,7 +314,9 @@ pub(super) fn missing_messages<'a>(final_polls: &[&'a Entry], logs: &KeyLogs<'a>
         for (key, messages) in polled_messages(poll).into_iter().flatten() {
             let log = logs.log(key);
             let seen = seen_by_key.entry(key).or_insert_with(|| vec![false; log.messages().count()]);
-            messages.iter().for_each(|(_, message)| seen[log.index_of(message)] = true);
+            for (_, message) in messages.iter() {
+                seen[log.index_of(message)] = true;
+            }
         }
     }
     let mut missing = Vec::new();

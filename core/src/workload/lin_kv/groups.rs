@@ -162,7 +162,9 @@ mod tests {
                 Request::Write { value, .. } => vec![value],
                 Request::Cas { from, to, .. } => vec![from, to],
             };
-            values.into_iter().for_each(|value| *counts.entry(value).or_default() += 1);
+            for value in values {
+                *counts.entry(value).or_default() += 1;
+            }
         }
         assert!(counts.keys().cloned().eq((0..5).map(Value::from)));
         assert!(counts.values().all(|count| (850..1_150).contains(count)), "{counts:?}");

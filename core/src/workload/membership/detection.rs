@@ -126,7 +126,9 @@ impl<'a> Detection<'a> {
         let mut detection = Detection { read_times, needless_renewals, ..Detection::default() };
         detection.measure_delays(&beliefs, liveness);
         for (node, changes) in &beliefs.changes {
-            changes.iter().for_each(|change| detection.count_change(*node, change, liveness, faults));
+            for change in changes.iter() {
+                detection.count_change(*node, change, liveness, faults);
+            }
         }
         detection
     }

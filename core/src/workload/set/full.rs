@@ -446,7 +446,9 @@ impl<'a> SetHistory<'a> {
         strict: &'b Strict,
     ) -> impl Iterator<Item = (&'a Value, Time, Time)> + 'b {
         let mut forgiven = IndexSet::default();
-        strict.forgiven.iter().for_each(|(value, _)| _ = forgiven.insert(value));
+        for (value, _) in strict.forgiven.iter() {
+            _ = forgiven.insert(value);
+        }
         self.elements.values().filter_map(move |element| {
             let first_ack = element.acknowledgements.iter().map(|(_, ack)| ack.at).min()?;
             (!forgiven.contains(element.value)).then_some((element.value, element.invoked.at, first_ack))

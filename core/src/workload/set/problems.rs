@@ -41,7 +41,9 @@ impl Holdings<'_> {
         // `lost`.
         let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
         for (index, (value, lacking)) in lost.iter().enumerate() {
-            lacking.iter().for_each(|node| _ = never_shown.insert((value, *node), index));
+            for node in lacking.iter() {
+                _ = never_shown.insert((value, *node), index);
+            }
         }
         let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
         for read in reads {

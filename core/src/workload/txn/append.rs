@@ -278,7 +278,9 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                 }
                 None => {
                     let unread = self.unread.iter().filter(|(value, _)| writer(value).is_some());
-                    unread.for_each(|next| evidence.add_link(TxnLink { is_unread: true, ..link(*next) }));
+                    for next in unread {
+                        evidence.add_link(TxnLink { is_unread: true, ..link(*next) });
+                    }
                 }
             }
         };

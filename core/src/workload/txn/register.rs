@@ -171,7 +171,9 @@ impl<'a> RegisterVersions<'a, '_> {
             if let Some(writer) = self.writer(before) {
                 evidence.add_link(edge(writer, Dependency::Ww));
             }
-            readers(Some(before)).iter().for_each(|reader| evidence.add_link(edge(*reader, Dependency::Rw)));
+            for reader in readers(Some(before)).iter() {
+                evidence.add_link(edge(*reader, Dependency::Rw));
+            }
         }
         let pairs = match order {
             VersionOrder::Data => return,
@@ -204,7 +206,9 @@ impl<'a> RegisterVersions<'a, '_> {
             if let Some(writer) = writer.filter(|_| !is_proved_by_writers) {
                 evidence.add_link(edge(writer, Dependency::Ww));
             }
-            readers(Some(older)).iter().for_each(|reader| evidence.add_link(edge(*reader, Dependency::Rw)));
+            for reader in readers(Some(older)).iter() {
+                evidence.add_link(edge(*reader, Dependency::Rw));
+            }
         }
     }
 
@@ -229,7 +233,9 @@ impl<'a> RegisterVersions<'a, '_> {
                 uses.extend(self.writer(value).map(|writer| VersionUse { txn: read.txn, value, writer }));
             }
         }
-        self.versions().for_each(|(value, writer)| uses.push(VersionUse { txn: writer, value, writer }));
+        for (value, writer) in self.versions() {
+            uses.push(VersionUse { txn: writer, value, writer });
+        }
         uses
     }
 
@@ -320,7 +326,9 @@ impl<'a> RegisterVersions<'a, '_> {
                 evidence.report(Kind::CyclicVersions, &txns, text);
                 return None;
             }
-            path.iter().for_each(|version| _ = acyclic.insert(*version));
+            for version in path.iter() {
+                _ = acyclic.insert(*version);
+            }
         }
         Some(predecessors)
     }

@@ -78,7 +78,9 @@ impl Server {
                     ctx.set_timer((), Span::from_millis(millis));
                 }
                 Action::BroadcastMessage(message) => {
-                    self.raft.peers().for_each(|to| self.send(to, message.clone(), ctx));
+                    for to in self.raft.peers() {
+                        self.send(to, message.clone(), ctx);
+                    }
                 }
                 Action::SendMessage(to, message) => self.send(to, message, ctx),
                 // What `to_durable` returns is on disk before any message leaves.

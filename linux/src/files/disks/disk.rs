@@ -175,7 +175,9 @@ impl Disk {
         disk.show_machine()?;
         if let PrivatePaths::AllExcept(listed) = &options.private_paths {
             // A node may create a listed path, but would create the folders above it only on its disk.
-            listed.iter().filter_map(|path| path.parent()).for_each(|folder| _ = fs::create_dir_all(folder));
+            for folder in listed.iter().filter_map(|path| path.parent()) {
+                _ = fs::create_dir_all(folder);
+            }
         }
         Ok(disk)
     }

@@ -196,7 +196,9 @@ impl Disk {
             if old_target.is_some() && old_target == entry.target {
                 return Ok(());
             }
-            old_target.into_iter().chain(entry.target).for_each(|inode| self.mark_changed(inode));
+            for inode in old_target.into_iter().chain(entry.target) {
+                self.mark_changed(inode);
+            }
         }
         for target in entries.iter().filter_map(|entry| entry.target) {
             // The first name of a file takes over the reference of its descriptor.

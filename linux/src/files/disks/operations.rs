@@ -82,7 +82,9 @@ impl Disk {
                 .collect(),
             SyncTarget::Everything => vec![Operation::new(FileCall::SyncAll, &[])],
         };
-        operations.iter().for_each(|operation| self.push_operation(operation.clone()));
+        for operation in operations.iter() {
+            self.push_operation(operation.clone());
+        }
         operations
     }
 

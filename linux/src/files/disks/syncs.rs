@@ -63,7 +63,9 @@ impl Syncs {
     /// Keeps the pages of a file dirty that the pending syncs write.
     pub(super) fn cancel_cleaning(&mut self, file: Inode) {
         let writes = self.pending.iter_mut().flat_map(|sync| &mut sync.writes);
-        writes.filter(|write| write.file == file).for_each(|write| write.update = None);
+        for write in writes.filter(|write| write.file == file) {
+            write.update = None;
+        }
     }
 }
 

@@ -105,7 +105,9 @@ impl Files {
         while let Ok(event) = reader.next() {
             let kind = event.events();
             if kind.contains(ReadFlags::QUEUE_OVERFLOW) {
-                self.records.values_mut().for_each(|record| (record.modified, record.changed) = (now, now));
+                for record in self.records.values_mut() {
+                    (record.modified, record.changed) = (now, now);
+                }
             }
             let Some(&file) = self.watches.get(&event.wd()) else { continue };
             if kind.contains(ReadFlags::IGNORED) {

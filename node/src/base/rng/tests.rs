@@ -51,7 +51,9 @@ fn first_draws_of_neighbouring_keys_are_independent() {
 fn bounded_draws_are_uniform_and_chances_hold() {
     let mut stream = Key::new(3, "test").stream();
     let mut counts = [0_u32; 7];
-    (0..70_000).for_each(|_| counts[stream.below(7) as usize] += 1);
+    for _ in 0..70_000 {
+        counts[stream.below(7) as usize] += 1;
+    }
     assert!(counts.iter().all(|count| (9_600..10_400).contains(count)), "{counts:?}");
     let hits = (0..100_000).filter(|_| stream.chance(Chance::new(0.05).unwrap())).count();
     assert!((4_700..5_300).contains(&hits), "{hits}");

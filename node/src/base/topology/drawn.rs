@@ -88,7 +88,9 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
     if !degree.is_multiple_of(2) {
         edges.extend((0..count / 2).map(|i| [ring[i], ring[i + count / 2]]));
     }
-    edges.iter().for_each(|[a, b]| link(links, *a, *b));
+    for [a, b] in edges.iter() {
+        link(links, *a, *b);
+    }
     // The first `count` edges form the ring, and stay in place.
     let mut edges = edges.split_off(if degree >= 2 { count } else { 0 });
     for _ in 0..SWAPS_PER_LINK * edges.len() {

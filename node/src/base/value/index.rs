@@ -46,7 +46,9 @@ impl Index {
     /// Indexes the values that were added since the last call, and rebuilds with more chains if the chains
     /// have become long.
     pub(super) fn catch_up<'a>(&mut self, new_values: impl Iterator<Item = &'a [Value]>) {
-        new_values.for_each(|values| self.hashes.extend(values.iter().map(fingerprint)));
+        for values in new_values {
+            self.hashes.extend(values.iter().map(fingerprint));
+        }
         if self.hashes.len() >= self.heads.len() && self.heads.len() < MAX_CHAINS {
             let chains = (2 * self.hashes.len()).next_power_of_two().min(MAX_CHAINS);
             (self.heads, self.sums) = (vec![END; chains], vec![0; chains.div_ceil(CHAINS_PER_GROUP)]);
@@ -84,9 +86,13 @@ impl Index {
         bucket_sums.clear();
         bucket_sums.extend_from_slice(first_groups);
         for groups in later_groups.chunks_exact(modulus as usize) {
-            bucket_sums.iter_mut().zip(groups).for_each(|(sum, term)| *sum = sum.wrapping_add(*term));
+            for (sum, term) in bucket_sums.iter_mut().zip(groups) {
+                *sum = sum.wrapping_add(*term);
+            }
         }
-        bucket_sums.iter_mut().for_each(|sum| *sum %= FINGERPRINTS);
+        for sum in bucket_sums.iter_mut() {
+            *sum %= FINGERPRINTS;
+        }
         bucket_sums
     }
 
@@ -161,7 +167,9 @@ impl Index {
         if self.has_aligned_buckets(modulus) && modulus as usize <= MAX_SCAN_BUCKETS && is_scan_cheaper {
             let mut wanted = [0_u8; MAX_SCAN_BUCKETS];
             let in_range = buckets.iter().filter(|bucket| **bucket < modulus);
-            in_range.for_each(|bucket| wanted[*bucket as usize] = 1);
+            for bucket in in_range {
+                wanted[*bucket as usize] = 1;
+            }
             let is_wanted = |hash: u64| u64::from(wanted[(hash & (modulus - 1)) as usize % MAX_SCAN_BUCKETS]);
             for (word, hashes) in self.matches.bits.iter_mut().zip(self.hashes.chunks(64)) {
                 *word = pack_bits(hashes, is_wanted);
@@ -185,7 +193,9 @@ impl Index {
             wanted.sort_unstable();
             let is_wanted = |hash: &u64| wanted.binary_search(&(hash % modulus)).is_ok();
             let matching = (0..).zip(&self.hashes).filter(|(_, hash)| is_wanted(hash));
-            matching.for_each(|(pos, _)| self.matches.insert(pos));
+            for (pos, _) in matching {
+                self.matches.insert(pos);
+            }
         }
     }
 }

@@ -56,7 +56,9 @@ impl FullBlocks {
         self.hash_state.get_or_init(|| {
             let (hashed_blocks, mut hasher) = self.checkpoint.clone();
             for block in &self.blocks[hashed_blocks..] {
-                block.iter().for_each(|value| absorb(value, &mut hasher));
+                for value in block.iter() {
+                    absorb(value, &mut hasher);
+                }
             }
             hasher
         })
@@ -201,7 +203,9 @@ impl ValueList {
 impl FromIterator<Value> for ValueList {
     fn from_iter<I: IntoIterator<Item = Value>>(values: I) -> ValueList {
         let mut blocks = Blocks::default();
-        values.into_iter().for_each(|value| blocks.push(value));
+        for value in values {
+            blocks.push(value);
+        }
         ValueList(Arc::new(blocks))
     }
 }
@@ -223,7 +227,9 @@ impl Eq for ValueList {}
 impl Hash for ValueList {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_usize(self.len());
-        self.blocks().for_each(|block| Value::hash_slice(block, state));
+        for block in self.blocks() {
+            Value::hash_slice(block, state);
+        }
     }
 }
 
@@ -315,9 +321,13 @@ mod tests {
     fn copies_of_a_growing_list_share_full_blocks() {
         let mut blocks = Blocks::default();
         let plain = Vec::from_iter((0..140).map(Value::from));
-        plain[..130].iter().for_each(|value| blocks.push(value.clone()));
+        for value in plain[..130].iter() {
+            blocks.push(value.clone());
+        }
         let first = blocks.to_list();
-        plain[130..].iter().for_each(|value| blocks.push(value.clone()));
+        for value in plain[130..].iter() {
+            blocks.push(value.clone());
+        }
         let second = blocks.to_list();
         assert!(second.iter().eq(&plain) && first.iter().eq(&plain[..130]));
         for start in [0, 1, 63, 64, 127, 128, 139, 140] {

@@ -142,7 +142,9 @@ impl ValueSet {
     #[cold]
     fn insert_second(&mut self, value: &Value) -> (u32, bool) {
         let mut set = IndexedValues::default();
-        self.iter().chain([value]).for_each(|value| _ = set.insert_full(value));
+        for value in self.iter().chain([value]) {
+            _ = set.insert_full(value);
+        }
         self.0 = SetRepr::Many(Box::new(set));
         (1, true)
     }
@@ -293,7 +295,9 @@ impl ValueSet {
 impl FromIterator<Value> for ValueSet {
     fn from_iter<I: IntoIterator<Item = Value>>(values: I) -> ValueSet {
         let mut set = ValueSet::default();
-        values.into_iter().for_each(|value| _ = set.insert(value));
+        for value in values {
+            _ = set.insert(value);
+        }
         set
     }
 }
@@ -321,6 +325,8 @@ impl Eq for ValueSet {}
 impl Hash for ValueSet {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_usize(self.len());
-        self.iter().for_each(|value| value.hash(state));
+        for value in self.iter() {
+            value.hash(state);
+        }
     }
 }

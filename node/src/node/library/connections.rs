@@ -224,7 +224,9 @@ impl<M: Clone> Connections<M> {
         };
         let broken = self.peers.iter().filter(|(_, connection)| is_broken(connection));
         let broken: Vec<NodeId> = broken.map(|(peer, _)| *peer).collect();
-        broken.iter().for_each(|peer| self.close(ctx, *peer));
+        for peer in broken.iter() {
+            self.close(ctx, *peer);
+        }
         for (peer, connection) in &mut self.peers {
             let ends = connection.ends();
             let first_seq = connection.acked;

@@ -36,7 +36,9 @@ impl Hash for JsonBody {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.text.hash(state);
         hash_parts(&self.text, state);
-        self.sender.iter().for_each(|sender| sender.hash(state));
+        for sender in self.sender.iter() {
+            sender.hash(state);
+        }
     }
 }
 
@@ -44,16 +46,22 @@ impl Hash for JsonBody {
 fn hash_parts<H: Hasher>(json: &str, state: &mut H) {
     type RawFieldMap<'a> = indexmap::IndexMap<String, &'a RawValue, BuildWordHasher>;
     let mut hash_part = |json: &str| {
-        Value::parse(json).iter().for_each(|value| value.hash(state));
+        for value in Value::parse(json).iter() {
+            value.hash(state);
+        }
         hash_parts(json, state);
     };
     if json.starts_with('[') {
         let items = serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
-        items.into_iter().for_each(|item| hash_part(item.get()));
+        for item in items {
+            hash_part(item.get());
+        }
     } else if json.starts_with('{') {
         let fields = serde_json::from_str::<RawFieldMap<'_>>(json).unwrap_or_default();
         let fields = fields.iter().filter(|(key, _)| !METADATA.contains(&key.as_str()));
-        fields.for_each(|(_, item)| hash_part(item.get()));
+        for (_, item) in fields {
+            hash_part(item.get());
+        }
     }
 }
 

@@ -378,7 +378,7 @@ mod tests {
             for message in list_variants(Fields { field: &field }) {
                 assert_exact(&message);
                 assert_exact(Some(&message));
-                list_variants(&message).iter().for_each(assert_exact);
+                for variant in &list_variants(&message) { assert_exact(variant); }
             }
         }
     }

@@ -425,7 +425,9 @@ impl Examiner<'_, '_> {
             },
         };
         if let Answer::Wrong(wrong) = &mut answer {
-            wrong.failure.cited.iter_mut().for_each(|position| *position = history.positions[*position]);
+            for position in wrong.failure.cited.iter_mut() {
+                *position = history.positions[*position];
+            }
         }
         Ok(answer)
     }

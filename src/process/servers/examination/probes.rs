@@ -347,7 +347,9 @@ impl Examiner<'_, '_> {
         // A program that dies of a duplicate ends the probes, and the history shows that as a failure.
         _ = self.list_passing_checks(Time::ZERO).and_then(|_| {
             let answers = self.begin_requests();
-            answers.types.iter().for_each(|requests| self.announce(requests));
+            for requests in answers.types.iter() {
+                self.announce(requests);
+            }
             plan.requests
                 .iter()
                 .try_for_each(|request| self.exhaust(request, &answers.nodes, plan.repeat_count))

@@ -15,7 +15,11 @@ impl Places {
         let mut places = Places { places: Vec::new(), whole_value: None };
         for output in outputs {
             match parse_json(output) {
-                Some(documents) => documents.iter().for_each(|json| places.add_json(id, json, "$")),
+                Some(documents) => {
+                    for json in documents.iter() {
+                        places.add_json(id, json, "$");
+                    }
+                }
                 None => places.add_text(id, output, ""),
             }
         }
@@ -30,7 +34,11 @@ impl Places {
                 }
                 self.add_text(id, text, path);
             }
-            Json::List(items) => items.iter().for_each(|item| self.add_json(id, item, &format!("{path}[*]"))),
+            Json::List(items) => {
+                for item in items.iter() {
+                    self.add_json(id, item, &format!("{path}[*]"));
+                }
+            }
             Json::Object(fields) => {
                 for (key, value) in fields {
                     let inner = if is_map(fields) {

@@ -23,7 +23,9 @@ impl Contacts {
             return;
         };
         if kept != joined {
-            self.groups.iter_mut().filter(|label| **label == joined).for_each(|label| *label = kept);
+            for label in self.groups.iter_mut().filter(|label| **label == joined) {
+                *label = kept;
+            }
         }
     }
 

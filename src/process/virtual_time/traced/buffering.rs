@@ -36,7 +36,9 @@ fn answers_init(system: &System) -> bool {
     let mut now = Time::ZERO;
     let mut input = StepInput::Line(INIT);
     for _ in 0..MAX_STEPS {
-        disks.iter().for_each(|disks| disks.end_syncs_of(NodeId(0)));
+        for disks in disks.iter() {
+            disks.end_syncs_of(NodeId(0));
+        }
         match process.step(ClockReading::correct(now), input) {
             Ok(output) if output.lines.is_empty() => (now, input) = (now + STEP, StepInput::Time),
             result => return result.is_ok(),

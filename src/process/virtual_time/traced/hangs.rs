@@ -168,7 +168,9 @@ fn find_peer(blocker: &Blocker) -> Option<&Peer> {
 /// Counts waiters by their places: "12 goroutines in execute, 1 in push".
 fn describe_waiters(waiters: &[&Waiter]) -> String {
     let mut counts: IndexMap<&Option<Place>, u64> = IndexMap::default();
-    waiters.iter().for_each(|waiter| *counts.entry(&waiter.place).or_default() += 1);
+    for waiter in waiters.iter() {
+        *counts.entry(&waiter.place).or_default() += 1;
+    }
     let noun = match waiters[0].kind {
         WaiterKind::Thread(_) => "thread",
         WaiterKind::Goroutine => "goroutine",

@@ -128,7 +128,9 @@ impl HostFaults {
             excuses: Excuses::default(),
             pending_step: None,
         };
-        setup.faults.iter().for_each(|fault| faults.add(fault));
+        for fault in setup.faults.iter() {
+            faults.add(fault);
+        }
         for deviation in &setup.deviations {
             if let Deviation::Pause(pause) = deviation {
                 faults.releases.insert((pause.at + pause.lasts).min(setup.storm_end));

@@ -101,7 +101,9 @@ impl TracedMachines {
         }
         let disks = options.as_ref().map(Disks::new);
         let host = SharedHost::default();
-        (0..setup.members.id_count()).for_each(|id| host.subnet().add(NodeId(id)));
+        for id in 0..setup.members.id_count() {
+            host.subnet().add(NodeId(id));
+        }
         TracedMachines {
             pool,
             seed: setup.seed,

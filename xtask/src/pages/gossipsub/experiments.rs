@@ -87,11 +87,9 @@ impl Observer for Counts {
         match event {
             TraceEvent::Deliver(envelope, message) => {
                 let link = (envelope.src.min(envelope.dst), envelope.src.max(envelope.dst));
-                message
-                    .as_any()
-                    .and_then(|any| any.downcast_ref())
-                    .into_iter()
-                    .for_each(|message| self.count(link, message));
+                for message in message.as_any().and_then(|any| any.downcast_ref()) {
+                    self.count(link, message);
+                }
             }
             TraceEvent::Event(_, event) => match event.as_any().and_then(|any| any.downcast_ref()) {
                 Some(Event::Delivered { value, hops }) => self.record_delivery(now, value, *hops),

@@ -44,7 +44,9 @@ fn judge_faulty_run() -> Judged<Figures> {
     let late = Time::ZERO + Span::from_millis(90);
     let value = Value::from(4);
     log.see(late, NodeId(3), &Event::Repaired { value: value.clone() });
-    (0..3).for_each(|_| log.see(late, NodeId(3), &Event::Redundant { value: value.clone() }));
+    for _ in 0..3 {
+        log.see(late, NodeId(3), &Event::Redundant { value: value.clone() });
+    }
     Broadcast::judge(&history(&story), &log, &story.run_context(&members))
 }
 

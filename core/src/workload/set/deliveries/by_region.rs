@@ -29,7 +29,9 @@ impl RegionLog {
     pub(super) fn new(node_count: u32, regions: &[(String, NodeSet)]) -> RegionLog {
         let mut region_of = vec![None; node_count as usize];
         for (region, (_, nodes)) in (0..).zip(regions) {
-            nodes.iter().for_each(|node| region_of[node.index()] = Some(region));
+            for node in nodes.iter() {
+                region_of[node.index()] = Some(region);
+            }
         }
         let new_region = |(name, nodes): &(String, NodeSet)| Region {
             name: name.clone(),

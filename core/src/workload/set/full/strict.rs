@@ -74,7 +74,9 @@ impl SetHistory<'_> {
                 continue;
             }
             let missing = lacking.iter_mut().zip(&is_satisfied).filter(|(_, is_satisfied)| !**is_satisfied);
-            missing.for_each(|(nodes, _)| nodes.push(node));
+            for (nodes, _) in missing {
+                nodes.push(node);
+            }
         }
         let wipes = run_context.disk_losses();
         for (element, lacking) in self.elements.values().zip(lacking).filter(|(_, nodes)| !nodes.is_empty()) {

@@ -82,7 +82,9 @@ pub(crate) fn problems<'a>(
     for node in run_context.survivors().iter() {
         let Some(Some(final_read)) = final_reads.get(node.index()) else { continue };
         // Mark every value as lacking at this node, then unmark the values that the read shows.
-        values.values_mut().for_each(|state| state.lacking.push(node));
+        for state in values.values_mut() {
+            state.lacking.push(node);
+        }
         for value in final_read.values.iter() {
             if let Some(state) = values.get_mut(value) {
                 state.lacking.pop_if(|last| *last == node);

@@ -113,7 +113,9 @@ impl Ranks {
     fn new(reads: &[Read<'_>], key: fn(&Read<'_>) -> u64) -> Ranks {
         let read_ids = sorted_read_ids(reads, key);
         let mut ranks = vec![0; reads.len()];
-        (0..).zip(&read_ids).for_each(|(rank, read_id)| ranks[*read_id] = rank);
+        for (rank, read_id) in (0..).zip(&read_ids) {
+            ranks[*read_id] = rank;
+        }
         Ranks { ranks, read_ids }
     }
 

@@ -176,7 +176,9 @@ fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
     }
     history.sort_by_key(|entry| entry.invoked);
     if !is_faulty && stream.below(3) == 0 {
-        (0..=stream.below(2)).for_each(|_| corrupt_read(&mut history, stream));
+        for _ in 0..=stream.below(2) {
+            corrupt_read(&mut history, stream);
+        }
     }
     history
 }

@@ -110,7 +110,9 @@ impl End {
         }
         while let Some(transmit) = association.poll_transmit(Instant::now()) {
             let Payload::RawEncode(packets) = transmit.payload else { unreachable!() };
-            packets.iter().for_each(|bytes| ctx.send(self.peer, Packet::new(bytes.to_vec())));
+            for bytes in packets.iter() {
+                ctx.send(self.peer, Packet::new(bytes.to_vec()));
+            }
         }
         if let Some(at) = association.poll_timeout() {
             ctx.set_timer((), at.saturating_duration_since(Instant::now()).into());

@@ -45,7 +45,7 @@ proptest! {
             match mutation {
                 SetMutation::Learns(count) => {
                     let new: Vec<&Value> = values.iter().filter(|value| !sets[node].contains(value)).collect();
-                    new.into_iter().step_by(1 + node).take(count).for_each(|value| _ = sets[node].insert(value.clone()));
+                    for value in new.into_iter().step_by(1 + node).take(count) { _ = sets[node].insert(value.clone()); }
                 }
                 SetMutation::Forgets => sets[node] = sets[node].iter().skip(1).cloned().collect(),
                 SetMutation::ShowsTwice => extra[node].extend(sets[node].iter().next().cloned()),

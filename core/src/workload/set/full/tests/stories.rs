@@ -38,7 +38,9 @@ pub fn story(text: &str) -> SetStory {
     let stamps = story.entries.iter_mut().flat_map(|entry| [&mut entry.invoked, &mut entry.completed]);
     let mut stamps: Vec<&mut HistoryIndex> = stamps.collect();
     stamps.sort_by_key(|stamp| stamp.at);
-    (0..).zip(stamps).for_each(|(index, stamp)| stamp.index = index);
+    for (index, stamp) in (0..).zip(stamps) {
+        stamp.index = index;
+    }
     story
 }
 
