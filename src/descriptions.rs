@@ -8,7 +8,7 @@ use serde_json::Value;
 pub(crate) fn join_lines(schema: &mut Schema) {
     if let Some(Value::String(description)) = schema.get_mut("description") {
         let paragraphs = description.split("\n\n").map(|paragraph| paragraph.replace('\n', " "));
-        *description = Vec::from_iter(paragraphs).join("\n\n");
+        *description = paragraphs.into_iter().collect::<Vec<_>>().join("\n\n");
     }
     transform_subschemas(&mut join_lines, schema);
 }

@@ -221,7 +221,7 @@ impl Grader<'_> {
             scope: format!("2 samples · {}", trial.name),
             behaviour: "the fanouts follow the formula, and the simulation agrees with ours".to_owned(),
             notes,
-            warnings: Vec::from_iter(warning),
+            warnings: warning.into_iter().collect(),
         })
     }
 }

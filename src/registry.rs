@@ -286,7 +286,7 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
     figures.sort_by_key(|figure| figure.name);
     for pointer in ["/$defs/Expect", "/$defs/Expect/properties/storm"] {
         if let Some(bounds) = schema.pointer_mut(pointer) {
-            for figure in figures.iter() {
+            for figure in &figures {
                 add_bound(bounds, figure);
             }
         }

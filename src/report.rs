@@ -95,7 +95,7 @@ impl<'a> Report<'a> {
     ) -> Report<'a> {
         let (misses, note) = expectations::check(scenario, summary, overridden);
         let unmet = misses.iter().map(|miss| miss.to_sentence(summary)).collect();
-        Report { scenario, summary, replay, misses, unmet, notes: Vec::from_iter(note) }
+        Report { scenario, summary, replay, misses, unmet, notes: note.into_iter().collect() }
     }
 
     /// Returns a sentence for each unmet expectation, except those in `expect.storm`.

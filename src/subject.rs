@@ -83,7 +83,7 @@ impl Subject {
         if let Some(deployment) = &mut deployment {
             deployment.file = None;
         }
-        let variables = BTreeSet::from_iter(&options.env);
+        let variables: BTreeSet<_> = options.env.iter().collect();
         let disk = options.disk.as_ref().map(|disk| (disk.model, disk.grace));
         Some(format!("{:016x}", stable_hash(&format!("{deployment:?} {variables:?} {disk:?}"))))
     }

@@ -130,7 +130,7 @@ fn main() -> ExitCode {
     }
     if asked.names(GROWTH) || is_tiny() {
         println!("{:<10} {:>10} {:>9} {:>10} {:>11}", "nodes", "events", "ns each", "peak MB", "bytes/node");
-        for nodes in GROWN.iter() {
+        for nodes in &GROWN {
             in_its_own_process(["--grown", &nodes.to_string()]);
         }
     }
@@ -140,7 +140,7 @@ fn main() -> ExitCode {
 /// Prints the table for these rows.
 fn table(rows: &[&str]) {
     println!("{:<20} {:>10} {:>9} {:>9} {:>6} {:>10}", "", "events", "ns each", "bare", "ratio", "peak MB");
-    for row in rows.iter() {
+    for row in rows {
         in_its_own_process(["--row", row]);
     }
 }

@@ -201,7 +201,7 @@ impl SocketTable {
     /// Restarts all timers, after virtual time has been reset to 0.
     pub(crate) fn reset_time(&mut self) {
         self.connections.reset_time();
-        for (due, _) in self.name_server.delayed.iter_mut() {
+        for (due, _) in &mut self.name_server.delayed {
             *due = 0;
         }
     }

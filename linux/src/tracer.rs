@@ -230,7 +230,7 @@ impl Tracer {
             process.clock.rebase(now);
         }
         self.node.scheduler.reset_time();
-        for sockets in self.sockets.iter_mut() {
+        if let Some(sockets) = &mut self.sockets {
             sockets.reset_time();
         }
     }
@@ -305,7 +305,7 @@ impl Tracer {
 
     /// Queues a packet from the network for the next `exchange_packets`.
     pub fn receive_packet(&mut self, body: &str) {
-        for sockets in self.sockets.iter_mut() {
+        if let Some(sockets) = &mut self.sockets {
             sockets.receive(body);
         }
     }

@@ -347,7 +347,7 @@ fn list_outages(scenario: &Scenario, file: Option<&Deployment>, busiest: NodeId)
     let is_first_of_role =
         |node| file.is_some_and(|file| file.nodes_of(file.role_of(node), &members).first() == Some(&node));
 
-    let mut nodes = Vec::from_iter(scope.nodes.iter());
+    let mut nodes: Vec<_> = scope.nodes.iter().collect();
     nodes.sort_by_cached_key(|&node| (node != busiest, !is_first_of_role(node)));
     let outages = nodes.into_iter().filter_map(|node| Some((node, choose_outage(&scope, node, kinds)?)));
     outages.take(if file.is_some() { MAX_TRIED_SERVERS } else { 1 }).collect()

@@ -125,7 +125,7 @@ impl FailedRun {
             identity,
             message,
             faults: self.faults.clone(),
-            needs: Vec::from_iter(name_strict_disk(&self.scenario)),
+            needs: name_strict_disk(&self.scenario).into_iter().collect(),
             strategy: self.strategy.map(str::to_owned),
             is_minimal: false,
             runs: self.count,
@@ -173,8 +173,8 @@ impl FailedRuns {
 
     /// Returns the smallest run of each problem and set of faults, then the second smallest, and so on.
     fn into_runs(self) -> Vec<FailedRun> {
-        let mut ranked =
-            Vec::from_iter(self.smallest.into_values().flat_map(|alike| alike.into_iter().enumerate()));
+        let mut ranked: Vec<_> =
+            self.smallest.into_values().flat_map(|alike| alike.into_iter().enumerate()).collect();
         ranked.sort_by_key(|(rank, run)| (*rank, run.size()));
         ranked.into_iter().map(|(_, run)| run).collect()
     }
@@ -252,7 +252,7 @@ impl Examiner<'_> {
     /// have had no turn.
     fn share_limits(&self, run: &FailedRun, others: &[FailedRun], examined: &Examined) -> SearchLimits {
         let waiting = others.iter().filter(|other| examined.count_turns(other) == 0).chain([run]);
-        let problem_count = BTreeSet::from_iter(waiting.map(|other| &other.cause.identity)).len();
+        let problem_count = waiting.map(|other| &other.cause.identity).collect::<BTreeSet<_>>().len();
         let search_count = problem_count.min(MAX_SEARCHES.saturating_sub(examined.findings.len())).max(1);
         let share = |stop_at: Instant| now() + stop_at.saturating_duration_since(now()) / search_count as u32;
         SearchLimits { stop_at: self.limits.stop_at.map(share), ..self.limits }
@@ -370,7 +370,7 @@ impl Examined {
                 continue;
             }
             let is_explained = |earlier: &mut Finding| finding.is_minimal && finding.replaces(earlier);
-            for earlier in Vec::from_iter(self.findings.extract_if(.., is_explained)) {
+            for earlier in self.findings.extract_if(.., is_explained).collect::<Vec<_>>() {
                 finding.absorb(&earlier);
             }
             self.findings.push(finding);

@@ -268,10 +268,10 @@ impl Plan {
         // Other nodes first meet all kinds.
         let openers: &[&str] =
             if given.nodes.has_disks() { &[steps::NAME] } else { &[nemesis::NAME, swarm::NAME] };
-        let openers =
-            Vec::from_iter((0..strategies.len()).filter(|index| openers.contains(&strategies[*index].0)));
+        let openers: Vec<_> =
+            (0..strategies.len()).filter(|index| openers.contains(&strategies[*index].0)).collect();
         let mut deal =
-            Deal::new(&Vec::from_iter(strategies.iter().map(|(_, strategy)| strategy.share())), &openers);
+            Deal::new(&strategies.iter().map(|(_, strategy)| strategy.share()).collect::<Vec<_>>(), &openers);
         if !matches!(given.nodes, NodeKind::Rust) {
             deal = deal.with_broad_start();
         }
@@ -288,10 +288,10 @@ impl Plan {
         // The date depends on the day on which a shard runs.
         let scenarios =
             planner.basis.usual.iter().map(|timed| Scenario { start_date: None, ..timed.scenario.clone() });
-        let hashes = Vec::from_iter(scenarios.map(|scenario| stable_hash(&scenario)));
+        let hashes: Vec<_> = scenarios.map(|scenario| stable_hash(&scenario)).collect();
         let hash = format!(
             "{:016x}",
-            stable_hash(&(hashes, Vec::from_iter(strategies.iter().map(|(name, _)| name))))
+            stable_hash(&(hashes, strategies.iter().map(|(name, _)| name).collect::<Vec<_>>()))
         );
         Ok(Plan { basis: planner.basis, strategies, deal, hash, calibrated, steps, not_tried, inapplicable })
     }

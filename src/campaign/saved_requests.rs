@@ -32,7 +32,7 @@ impl Shape {
     fn of(request: &Raw) -> Shape {
         let object: Map<String, Value> = serde_json::from_str(&request.0).unwrap_or_default();
         let name = object.get("type").and_then(Value::as_str).unwrap_or_default().to_owned();
-        let mut fields = Vec::from_iter(object.keys().cloned());
+        let mut fields: Vec<_> = object.keys().cloned().collect();
         fields.sort();
         Shape { name, fields }
     }
@@ -175,7 +175,7 @@ fn find_renamed(obsolete: &IndexSet<Shape>, saved: &Scenario, sample: &Scenario)
     let new_shapes = &list_shapes(sample) - &old_shapes;
     let mut renamed = Vec::new();
     for old in old_shapes.intersection(obsolete) {
-        if let [new] = Vec::from_iter(new_shapes.iter().filter(|new| new.fields == old.fields))[..] {
+        if let [new] = new_shapes.iter().filter(|new| new.fields == old.fields).collect::<Vec<_>>()[..] {
             renamed.push((old.clone(), new.clone()));
         }
     }

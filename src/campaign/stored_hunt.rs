@@ -94,7 +94,7 @@ fn point_to(finding: &mut Finding, copy: PathBuf) {
         *command = command.replacen(&old, &new, 1);
     };
     redirect(&mut finding.rerun, "run");
-    for command in finding.continue_command.iter_mut() {
+    for command in &mut finding.continue_command {
         redirect(command, "shrink");
     }
 }

@@ -339,7 +339,8 @@ impl ComparisonReport<'_> {
         let after = change.after.p50;
         let percent = 100.0 * (after - before) / before;
         let percent = if percent.is_finite() { format!("{percent:+.1} %") } else { "-".to_owned() };
-        let mut cells = Vec::from_iter(has_points.then(|| Cell::left_aligned(change.point.clone())));
+        let mut cells: Vec<_> =
+            has_points.then(|| Cell::left_aligned(change.point.clone())).into_iter().collect();
         cells.push(Cell::left_aligned(column.heading()));
         cells.extend([column.format_value(before), column.format_value(after), percent].map(Cell::number));
         cells.extend([change.better, change.worse].map(|pairs| Cell::number(pairs.to_string())));

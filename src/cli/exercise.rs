@@ -156,7 +156,7 @@ fn report_solution(subject: &str, solution: &Solution, screen: &mut Screen) {
 
 fn report_failure(subject: &str, trial: &FailedTrial, screen: &mut Screen) {
     let FailedTrial { name, attempt, mistakes } = trial;
-    let problems = Vec::from_iter(attempt.problems.iter().map(|found| &found.problem));
+    let problems: Vec<_> = attempt.problems.iter().map(|found| &found.problem).collect();
     if trial.verdict() == Verdict::Unknown {
         let reason = attempt.too_busy.as_ref().unwrap_or_else(|| &problems[0].text);
         screen.verdict_with_sentence(Verdict::Unknown, "", &join_facts([subject, name]), reason);

@@ -37,7 +37,7 @@ fn unsupported_faults_note(
     survives: &[FaultClass],
     nemesis: &[FaultClass],
 ) -> Option<String> {
-    let unsupported = Vec::from_iter(nemesis.iter().copied().filter(|class| !survives.contains(class)));
+    let unsupported: Vec<_> = nemesis.iter().copied().filter(|class| !survives.contains(class)).collect();
     let extra = format_faults(&unsupported);
     let required = format_faults(survives);
     let note = format!(

@@ -130,7 +130,7 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
 }
 
 pub(super) fn hunt(built_in: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
-    let reserved = Vec::from_iter(args.file.iter().map(|file| ("the scenario", to_path(file))));
+    let reserved: Vec<_> = args.file.iter().map(|file| ("the scenario", to_path(file))).collect();
     args.ci.report("hunt", &reserved, |suite| run_hunt(built_in, args, suite, terminal, out))
 }
 

@@ -111,7 +111,7 @@ pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> Cli
     } else {
         let wants_page = judgement.summary.verdict == Verdict::Fail && args.html.html.is_none();
         let hint = wants_page.then(|| Row::command("see it", &format!("{command} --html history.html")));
-        print(out, &report.text(terminal, Vec::from_iter(hint)))?;
+        print(out, &report.text(terminal, hint.into_iter().collect::<Vec<_>>()))?;
     }
     if args.html.html.is_some() {
         write_page(&report, &args.html)?;

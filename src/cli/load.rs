@@ -562,7 +562,7 @@ pub(super) fn unknown_workload(protocols: &Protocols, name: &str) -> ScenarioErr
         );
         return ScenarioError::at("", text);
     }
-    let names = Vec::from_iter(protocols.one_for_each_workload().map(|entry| entry.workload));
+    let names: Vec<_> = protocols.one_for_each_workload().map(|entry| entry.workload).collect();
     ScenarioError::unknown_name("workload", name, &names)
 }
 

@@ -112,15 +112,17 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             print(out, &format_row("determinism", &describe_same_runs(&loaded)))?;
         }
     } else {
-        let remarks =
-            Vec::from_iter(is_deterministic.then(|| Row::text("determinism", &describe_same_runs(&loaded))));
+        let remarks: Vec<_> = is_deterministic
+            .then(|| Row::text("determinism", &describe_same_runs(&loaded)))
+            .into_iter()
+            .collect();
         let elapsed = now() - started_at;
         let text = if report.is_plain_pass() {
             let hint = format!("add --verbose, or see it: {}", loaded.command("view", &[]));
             report.pass_text(terminal, elapsed, remarks, Row::command("more", &hint))
         } else {
-            let mut commands =
-                Vec::from_iter(loaded.latency_guess.iter().map(|text| Row::text("note", text)));
+            let mut commands: Vec<_> =
+                loaded.latency_guess.iter().map(|text| Row::text("note", text)).collect();
             commands.push(Row::command("rerun", &loaded.command("run", &[])));
             commands.extend(point_to_regress(&loaded, &report));
             commands.push(next_step(&loaded, &report));

@@ -215,7 +215,7 @@ impl ClientArgs {
 
 impl FaultArgs {
     fn to_settings(&self) -> Result<FaultSettings, Failure> {
-        let mut names = Vec::from_iter(self.nemesis.iter().flat_map(|list| list.split_whitespace()));
+        let mut names: Vec<_> = self.nemesis.iter().flat_map(|list| list.split_whitespace()).collect();
         if names.is_empty() && !self.nemesis.is_empty() {
             return Err(Failure::bad_scenario(
                 "--nemesis: the list is empty; name a kind of fault, or leave out the option",
@@ -223,7 +223,8 @@ impl FaultArgs {
         }
         let has_all = names.contains(&ALL_KINDS);
         names.retain(|name| *name != ALL_KINDS);
-        let excluded = parse_kinds(&Vec::from_iter(names.iter().filter_map(|name| name.strip_prefix('-'))))?;
+        let excluded =
+            parse_kinds(&names.iter().filter_map(|name| name.strip_prefix('-')).collect::<Vec<_>>())?;
         if excluded.iter().any(is_strategy) {
             return Err(Failure::usage(
                 "--nemesis: swarm and reactive cannot be excluded; name the one that you want",

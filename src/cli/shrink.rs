@@ -119,7 +119,8 @@ fn to_small_path(input: &Path) -> PathBuf {
 /// Returns the report of the smallest run as `run --json` prints it, with the keys of the search.
 fn format_json(result: &ShrinkResult) -> String {
     let to_size = |run: &ScenarioRun| serde_json::json!({ "requests": run.request_count(), "faults": run.fault_count(), "nodes": run.node_count() });
-    let saved = Vec::from_iter(result.write_result.is_ok().then(|| result.path.to_string_lossy()));
+    let saved: Vec<_> =
+        result.write_result.is_ok().then(|| result.path.to_string_lossy()).into_iter().collect();
     let more = serde_json::json!({
         "saved": saved,
         "continue": result.continue_command,

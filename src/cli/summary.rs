@@ -92,7 +92,7 @@ impl Exports {
         reserved: impl IntoIterator<Item = ReservedFile<'static>>,
         folders: &[&Path],
     ) -> Result<(), Failure> {
-        let mut reserved = Vec::from_iter(reserved);
+        let mut reserved: Vec<_> = reserved.into_iter().collect();
         reserved.extend(stored_files("a file of the sweep", folders));
         let outputs = [
             ("--export-json", self.export_json.as_deref()),

@@ -181,7 +181,7 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
 /// Returns the values of the variables that templates use, and of those that `--env NAME` passes on.
 /// The latter are no secrets if they are short, paths of this machine, or listed in `[vary]`.
 pub(super) fn list_secrets(deployment: &Deployment, options: &[String]) -> Vec<String> {
-    let mut secrets = Vec::from_iter(deployment.clients.secrets.values().cloned());
+    let mut secrets: Vec<_> = deployment.clients.secrets.values().cloned().collect();
     for name in options.iter().filter(|option| !option.contains('=')) {
         let Some(value) = read_variable(name) else { continue };
         let is_path = std::env::split_paths(&value).any(|path| path.is_absolute() && path.exists());
@@ -251,14 +251,14 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
         "role",
         "system.roles",
         saved.roles.keys(),
-        &Vec::from_iter(choices.roles.keys().cloned()),
+        &choices.roles.keys().cloned().collect::<Vec<_>>(),
     )?;
     require_known("node", "names", saved_names.iter(), &names)?;
     require_known(
         "variable",
         "system.settings",
         saved.settings.keys().filter(|name| !is_replaced(name)),
-        &Vec::from_iter(choices.vary.keys().cloned()),
+        &choices.vary.keys().cloned().collect::<Vec<_>>(),
     )?;
     for (name, value) in saved.settings.into_iter().filter(|(name, _)| !is_replaced(name)) {
         let value = deployment.to_listed_value(&name, value);

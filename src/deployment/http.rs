@@ -163,7 +163,7 @@ impl HttpRequest {
             let (method, _) = kind.split_once(' ')?;
             METHODS.contains(&method).then_some((kind, method))
         });
-        let mut steps = Vec::from_iter(self.steps().map(|step| (&*step.kind, &*step.method)));
+        let mut steps: Vec<_> = self.steps().map(|step| (&*step.kind, &*step.method)).collect();
         // A command or a person may have chosen any type.
         if let Some(named) = named.collect::<Option<Vec<_>>>()
             && named.len() >= steps.len()
@@ -276,7 +276,7 @@ pub(crate) fn to_quote(text: &str) -> String {
 
 /// Replaces each run of white space by one space.
 pub(crate) fn to_one_line(text: &str) -> String {
-    Vec::from_iter(text.split_whitespace()).join(" ")
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 pub(super) fn validate_target(method: &str, path: &str) -> Result<(), String> {

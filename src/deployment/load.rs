@@ -34,7 +34,7 @@ impl Clients {
     /// Completes the requests that a scenario lists.
     /// They may be written by hand, or saved before a header had `$ID`.
     pub(crate) fn complete_listed(&self, requests: &mut [HttpRequest]) {
-        let taken = IndexSet::from_iter(requests.iter().filter_map(|request| request.id.clone()));
+        let taken: IndexSet<_> = requests.iter().filter_map(|request| request.id.clone()).collect();
         let mut free = (0..).map(|index| RequestId::Load(index).to_string()).filter(|id| !taken.contains(id));
         for request in requests {
             request.is_marked = true;
@@ -77,7 +77,8 @@ impl Clients {
                 self.fill(flow, &Values { id, key, second_key: 1 + key % self.key_count() })
             };
             let mut request = fill(0);
-            let methods = Vec::from_iter(request.list_planned_steps().into_iter().map(|(_, method)| method));
+            let methods: Vec<_> =
+                request.list_planned_steps().into_iter().map(|(_, method)| method).collect();
             let last_write = methods.iter().rposition(|method| is_write(method));
             if let Some(last_write) = last_write
                 && methods[last_write..].contains(&"DELETE")
@@ -186,7 +187,9 @@ pub(crate) fn has_written_id(request: &str, of: Option<&[String]>) -> bool {
 /// Returns a path without its query, and with a star for each segment that has a digit.
 fn to_route(path: &str) -> String {
     let segments = path.split('?').next().unwrap_or_default().split('/');
-    Vec::from_iter(segments.map(|segment| if segment.contains(char::is_numeric) { "*" } else { segment }))
+    segments
+        .map(|segment| if segment.contains(char::is_numeric) { "*" } else { segment })
+        .collect::<Vec<_>>()
         .join("/")
 }
 
@@ -220,7 +223,7 @@ impl Deployment {
 
     /// Returns whether only a run without faults can tell which check looks for which writes.
     pub(crate) fn has_open_listings(&self) -> bool {
-        let listings = Vec::from_iter(self.checks.values().filter(|check| check.demand.is_about_writes()));
+        let listings: Vec<_> = self.checks.values().filter(|check| check.demand.is_about_writes()).collect();
         let writes = self.clients.send.iter().filter(|flow| flow.steps.iter().any(RequestTemplate::is_write));
         let has_several_types =
             self.clients.requests.is_some() || writes.map(|flow| flow.steps.len()).sum::<usize>() > 1;
@@ -230,7 +233,7 @@ impl Deployment {
     /// Returns the requests whose responses the checks read, except for those that `finals` has.
     /// That list is JSON.
     pub(crate) fn list_missing_reads(&self, finals: &[&str]) -> Vec<HttpRequest> {
-        let listed = Vec::from_iter(finals.iter().filter_map(|json| HttpRequest::from_json(json)));
+        let listed: Vec<_> = finals.iter().filter_map(|json| HttpRequest::from_json(json)).collect();
         let mut missing: Vec<HttpRequest> = Vec::new();
         for template in self.checks.values().filter_map(|check| check.request()) {
             for read in self.clients.expand_read(template, finals.len() + missing.len()) {

@@ -63,7 +63,7 @@ impl Deployment {
             require(!command.trim().is_empty(), &path, "the command is empty; write one, or remove the key")?;
         }
         let tables = [
-            ("checks", Vec::from_iter(self.checks.keys())),
+            ("checks", self.checks.keys().collect::<Vec<_>>()),
             ("actions", self.actions.keys().collect()),
             ("logs.sometimes", self.logs.sometimes.keys().collect()),
         ];

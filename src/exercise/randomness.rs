@@ -79,7 +79,7 @@ fn list_unchosen(trial: &Trial, draws: &[&Draw]) -> Vec<String> {
     };
 
     let choosers = [None].into_iter().chain(trial.node_ids().map(Some));
-    let list = |chooser| Vec::from_iter(trial.node_ids().filter_map(|peer| describe(chooser, peer)));
+    let list = |chooser| trial.node_ids().filter_map(|peer| describe(chooser, peer)).collect::<Vec<_>>();
     choosers.map(list).find(|examples| !examples.is_empty()).unwrap_or_default()
 }
 
@@ -88,7 +88,7 @@ fn find_pattern(trial: &Trial, draws: &[&Draw]) -> Option<String> {
     let Draw { node, source, peers, avoidable, .. } = draws.first()?;
     let series: Vec<_> = draws.iter().map(|draw| &draw.peers).collect();
     let possible = count_subsets((trial.nodes.len() - 1 - avoidable.len()) as f64, peers.len());
-    let used = BTreeSet::from_iter(&series).len();
+    let used = series.iter().collect::<BTreeSet<_>>().len();
     // An upper bound for the probability that all random choices fall among some `used` of the possible sets.
     let chance = count_subsets(possible, used) * libm::pow(used as f64 / possible, series.len() as f64);
     let is_period = |period: &usize| {

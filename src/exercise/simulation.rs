@@ -67,7 +67,7 @@ impl Rate {
             Rate::OtherNodes => f64::from(spread.informed - 1) / f64::from(question.nodes - 1),
             Rate::CompleteTrials => f64::from(spread.informed == question.nodes),
         };
-        Estimate::new(&Vec::from_iter(spreads.iter().map(measure)), question, RATE_ROUNDING)
+        Estimate::new(&spreads.iter().map(measure).collect::<Vec<_>>(), question, RATE_ROUNDING)
     }
 
     fn describe(self) -> &'static str {
@@ -102,7 +102,7 @@ impl Incomplete {
             Incomplete::AsRoundsRun => Some(spread.last_round.min(question.rounds)),
             Incomplete::Continued => spread.is_complete.then_some(spread.last_round),
         };
-        let values = Vec::from_iter(spreads.iter().filter_map(measure).map(f64::from));
+        let values: Vec<_> = spreads.iter().filter_map(measure).map(f64::from).collect();
         Estimate::new(&values, question, ROUNDS_ROUNDING)
     }
 }

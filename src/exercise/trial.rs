@@ -130,7 +130,7 @@ impl Trial {
         let scenario = json!({
             "name": "exercise",
             "nodes": self.nodes.end,
-            "absent": Vec::from_iter((0..self.nodes.start).map(|node| NodeId(node).to_string())),
+            "absent": (0..self.nodes.start).map(|node| NodeId(node).to_string()).collect::<Vec<_>>(),
             "protocol": { "gossip": {} },
             "network": { "latency": "1ms" },
             "workload": { "broadcast": { "time_limit": self.end().since(Time::ZERO) + BROADCAST_INTERVAL } },

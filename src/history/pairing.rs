@@ -262,7 +262,7 @@ impl Pairing {
 
     pub(super) fn finish(self) -> Result<History<'static>, HistoryError> {
         let ignored_keys = self.describe_ignored_keys();
-        let mut warnings = Vec::from_iter(ignored_keys.clone());
+        let mut warnings: Vec<_> = ignored_keys.clone().into_iter().collect();
         warnings.extend(
             self.cut_line.map(|place| format!("{place} was skipped, because the file is cut off in it")),
         );

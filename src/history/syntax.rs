@@ -90,10 +90,10 @@ pub(super) fn read(text: &str, start: Start, names: Names<'_>) -> Result<Pairing
     pairing.is_in_order_of_indices = is_distinct && !indexed.is_empty();
     let unused_index = (has_index && !pairing.is_in_order_of_indices).then_some("index");
     pairing.ignore_keys(outer_keys.iter().map(String::as_str).chain(unused_index));
-    for title in start.title {
+    if let Some(title) = start.title {
         pairing.skip_line(title);
     }
-    for line in cut_line {
+    if let Some(line) = cut_line {
         pairing.skip_cut_line(line);
     }
     Ok(pairing)

@@ -80,7 +80,11 @@ pub(super) fn read(text: &str) -> Result<History<'_>, HistoryError> {
         clock: Clock::Recorded,
         naming: Naming { has_nodes: true, nodes: IndexMap::default(), clients: Vec::new() },
         nemesis: Vec::new(),
-        warnings: Vec::from_iter(reader.cut_off.map(|line| format!("the trace is cut off in line {line}"))),
+        warnings: reader
+            .cut_off
+            .map(|line| format!("the trace is cut off in line {line}"))
+            .into_iter()
+            .collect(),
         order_note: None,
         is_in_order: true,
         ignored_keys: None,

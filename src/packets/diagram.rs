@@ -50,7 +50,7 @@ pub(super) fn select_with_calls(
 
         let layout = Layout::new(&analysis, &places, &chosen);
         steps.join_responses(&layout.list_positions());
-        let format = layout.choose_format(&Vec::from_iter(steps.list.iter().map(|step| step.at)));
+        let format = layout.choose_format(&steps.list.iter().map(|step| step.at).collect::<Vec<_>>());
         layout.to_selection(&steps.to_rows(format), max_rows)
     };
     if flows.is_service {

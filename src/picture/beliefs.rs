@@ -218,7 +218,7 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
                 crosses.push((view.stretch.x(from), y, tooltip, label));
             }
         }
-        for outage in outages.iter() {
+        for outage in outages {
             down.add(view, outage, top + ROW_HEIGHT - 3);
         }
     }

@@ -65,7 +65,7 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
     let mut groups = Vec::new();
     let mut group_of = vec![None; view.members.id_count() as usize];
     for (name, nodes) in named_groups(view) {
-        for node in nodes.iter() {
+        for node in &nodes {
             group_of[node.index()] = Some(groups.len());
         }
         groups.push(GroupCurve { name, node_count: 0, actual: Vec::new(), expected: Vec::new() });
@@ -78,7 +78,7 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
     let acknowledged = values.iter().map(|value| value.acknowledged.filter(|_| !value.is_forgiven));
     let due_from: Vec<Option<Time>> = acknowledged.map(|time| Some(time? + grace_period)).collect();
     for time in due_from.iter().flatten() {
-        for group in groups.iter_mut() {
+        for group in &mut groups {
             group.expected.push((*time, group.node_count));
         }
     }
@@ -143,7 +143,7 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
     let y = |share: f64| 14 + (f64::from(HEIGHT - 18) * (1.0 - share) / (1.0 - axis_min)) as u32;
     let marks = [1.0, f64::midpoint(1.0, axis_min), axis_min];
     let mut grid = String::new();
-    for mark in marks.iter() {
+    for mark in &marks {
         _ = write!(grid, "M0 {}H{WIDTH}", y(*mark));
     }
     let lines: Vec<String> =

@@ -63,7 +63,7 @@ fn label_ticks(column: &Column, ticks: &[f64], position: impl Fn(f64) -> u32) ->
 /// Draws horizontal grid lines with their labels.
 fn draw_y_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
     let mut lines = String::new();
-    for (y, _) in marks.iter() {
+    for (y, _) in &marks {
         _ = write!(lines, "M0 {y}H{WIDTH}");
     }
     drawing.paths(0, height, &[("grid", &lines)]);
@@ -116,7 +116,7 @@ fn shorten_label(name: &str) -> String {
 /// Draws vertical grid lines with their labels below.
 fn draw_x_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
     let mut lines = String::new();
-    for (x, _) in marks.iter() {
+    for (x, _) in &marks {
         _ = write!(lines, "M{x} 0v{height}");
     }
     drawing.paths(0, height, &[("grid", &lines)]);
@@ -301,7 +301,7 @@ pub(super) fn cost_chart(
     drawing.paths(0, COST_HEIGHT, &[("each", &whiskers), ("median", &front_line), ("range", &error_bars)]);
     for (CostPoint { name, cost, latency, meets_requirements, .. }, (x, y)) in points.iter().zip(&positions) {
         let tooltip = format!("{name}. {}. {}.", cost.tooltip(cost_column), latency.tooltip(latency_column));
-        if meets_requirements {
+        if *meets_requirements {
             drawing.dot(*x, *y, "", &tooltip, "")
         } else {
             drawing.cross(*x, *y, &tooltip)

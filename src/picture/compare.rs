@@ -90,7 +90,7 @@ pub fn page(content: &ComparisonPage<'_>) -> String {
     let badge = format!("<span class=\"verdict {class}\">{verdict}</span> ");
     let answer = sentence(content.names, content.columns, content.comparison);
     let mut body = header_html(&badge, &answer, &describe_conditions(content), content.repeat);
-    for chart in charts(content).iter() {
+    for chart in &charts(content) {
         body.push_str(&section_html(chart));
     }
     let figures_html = text_lines(figures_text);

@@ -102,7 +102,7 @@ impl Network {
                 pairs().filter(|(one, other)| view.members.contains(*one) && view.members.contains(*other));
             let rows = tiers.iter().map(|tier| tier.iter().map(|node| node.0).collect()).collect();
             return Network {
-                links: Vec::from_iter(used.collect::<BTreeSet<_>>()),
+                links: used.collect::<BTreeSet<_>>().into_iter().collect(),
                 shape: Some(Shape::Tree(rows)),
             };
         }

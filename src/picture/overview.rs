@@ -62,7 +62,7 @@ fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
 pub(super) fn draw_time_axis(drawing: &mut Drawing, stretch: &TimeRange, top: u32, height: u32) {
     let ticks = stretch.ticks();
     let mut lines = String::new();
-    for (x, _) in ticks.iter() {
+    for (x, _) in &ticks {
         _ = write!(lines, "M{x} 0v{height}");
     }
     drawing.paths(top, height, &[("grid", &lines)]);

@@ -153,17 +153,17 @@ fn drawing_with_title(title: &str, subtitle: &str) -> Drawing {
 /// Draws horizontal and vertical grid lines with their labels.
 fn draw_grid(drawing: &mut Drawing, top: u32, y_ticks: &[(u32, String)], x_ticks: &[(u32, String)]) {
     let mut lines = String::new();
-    for (y, _) in y_ticks.iter() {
+    for (y, _) in y_ticks {
         _ = write!(lines, "M{LEFT} {y}H{WIDTH}");
     }
-    for (x, _) in x_ticks.iter() {
+    for (x, _) in x_ticks {
         _ = write!(lines, "M{x} 0v{HEIGHT}");
     }
     drawing.paths(top, HEIGHT, &[("grid", &lines)]);
-    for (y, name) in y_ticks.iter() {
+    for (y, name) in y_ticks {
         drawing.text(LEFT - 100, top + y + 4, Anchor::End, "quiet", name);
     }
-    for (x, name) in x_ticks.iter() {
+    for (x, name) in x_ticks {
         drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "quiet", name);
     }
 }

@@ -161,7 +161,7 @@ fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -
     if !run.values.is_empty() || run.operations.iter().any(|operation| operation.lacks > 0) {
         let run = run.to_mut();
         (run.news, run.missed, run.values) = Default::default();
-        for operation in run.operations.iter_mut() {
+        for operation in &mut run.operations {
             (operation.value, operation.lacks) = (None, 0);
         }
     }

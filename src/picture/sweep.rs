@@ -39,7 +39,7 @@ pub fn page(findings: &Findings<'_>) -> String {
     if cheapest.len() > 1 && findings.has_choices() {
         body +=
             "<details id=\"cheapest\"><summary>The cheapest setting for each environment</summary>\n<ul>\n";
-        for line in cheapest.iter() {
+        for line in &cheapest {
             _ = writeln!(body, "<li>{}</li>", escaped(line));
         }
         body.push_str("</ul>\n</details>\n");
@@ -351,7 +351,7 @@ fn add_table(body: &mut String, findings: &Findings<'_>) {
         _ = write!(body, "<th class=\"number\" colspan=\"{span}\">{}</th>", escaped(name));
     }
     body.push_str("</tr>\n<tr>");
-    for head in table.head.iter() {
+    for head in &table.head {
         _ = write!(body, "<th class=\"number\">{}</th>", escaped(head));
     }
     body.push_str("</tr>\n</thead>\n");

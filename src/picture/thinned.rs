@@ -74,7 +74,7 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
     for message in run.news.iter().filter_map(|update| update.message) {
         is_kept[message as usize] = true;
     }
-    for (message, _) in run.missed.iter() {
+    for (message, _) in &run.missed {
         is_kept[*message as usize] = true;
     }
     // Bodies are stored for a contiguous range of messages, so that whole range is kept.
@@ -119,10 +119,10 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         last_reads: run.last_reads.clone(),
     };
     let renumber = |message: u32| new_index[message as usize];
-    for update in thinned.news.iter_mut() {
+    for update in &mut thinned.news {
         update.message = update.message.map(renumber);
     }
-    for (message, _) in thinned.missed.iter_mut() {
+    for (message, _) in &mut thinned.missed {
         *message = renumber(*message);
     }
     for (all, kept) in [(&run.unsent, &mut thinned.unsent), (&run.too_long, &mut thinned.too_long)] {

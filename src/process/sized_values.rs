@@ -137,7 +137,7 @@ impl Observer for CopyCounter {
     fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Invoke(operation, _, _, request, _) => {
-                for body in as_body(request) {
+                if let Some(body) = as_body(request) {
                     self.record_request(operation, &body.text);
                 }
             }
@@ -148,7 +148,7 @@ impl Observer for CopyCounter {
                 }
             }
             TraceEvent::Deliver(envelope, message) => {
-                for body in as_body(message) {
+                if let Some(body) = as_body(message) {
                     self.record_message(envelope.dst, body);
                 }
             }

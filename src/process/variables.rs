@@ -150,7 +150,7 @@ pub(super) fn pad_stack(node: &mut std::process::Command) {
     for argument in node.get_args() {
         length += stack_size(argument.len());
     }
-    for (name, value) in variables.iter() {
+    for (name, value) in &variables {
         length += stack_size(name.len() + 1 + value.len());
     }
     node.env_clear().envs(variables).env(PADDING, "x".repeat(length.next_multiple_of(ALIGNMENT) - length));

@@ -136,7 +136,7 @@ impl Workload for Requests {
             );
             run_context.cite(Problem::new(ProblemKind::Silent, text), || Citation::of(entry.invoked))
         });
-        let mut judged = Judged::new(Vec::from_iter(problem));
+        let mut judged = Judged::new(problem.into_iter().collect::<Vec<_>>());
         let ok_count = history.iter().filter(is_ok).count();
         if let Some(text) = find_standstill(history, run_context).filter(|_| judged.problems.is_empty()) {
             judged.problems.push(Problem::new(ProblemKind::NothingWasAnswered, text));
@@ -175,10 +175,10 @@ fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) 
     let outages = run_context.crashes.iter().chain(run_context.wipes).map(|(_, at)| *at);
     let starts = run_context.fault_log.periods().into_iter().map(|fault| fault.from);
     let first_fault = starts.chain(outages).min().unwrap_or(Time::MAX);
-    let load = Vec::from_iter(history.iter().filter(|entry| entry.phase == Phase::Storm));
+    let load: Vec<_> = history.iter().filter(|entry| entry.phase == Phase::Storm).collect();
     let last_success = load.iter().rposition(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     let successes = load.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
-    let servers = BTreeSet::from_iter(successes.map(|entry| entry.node));
+    let servers: BTreeSet<_> = successes.map(|entry| entry.node).collect();
     let counts = |entry: &&&EntryOf<Requests>| match &entry.outcome {
         _ if last_success.is_some() && !servers.contains(&entry.node) => false,
         Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {

@@ -33,7 +33,8 @@ pub(super) fn check<'a>(
     let expect = &scenario.expect;
     let digest = summary.digest.to_string();
     let expected = expect.verdict.unwrap_or(Verdict::Pass);
-    let mut misses = Vec::from_iter((summary.verdict != expected).then_some(Miss::Verdict(expected)));
+    let mut misses: Vec<_> =
+        (summary.verdict != expected).then_some(Miss::Verdict(expected)).into_iter().collect();
     if summary.passes_unexpectedly(scenario) {
         // Bounds and digest describe the expected failure, so they are not checked for a run that passes.
         return (misses, None);

@@ -54,7 +54,7 @@ pub(crate) fn with_first_problem(summary: &Summary, position: usize) -> Summary 
     let mut copy = summary.clone();
     if position > 0 {
         let kind = &summary.problems[position].kind;
-        let others = Vec::from_iter(copy.problems.extract_if(.., |problem| problem.kind != *kind));
+        let others: Vec<_> = copy.problems.extract_if(.., |problem| problem.kind != *kind).collect();
         copy.problems.extend(others);
     }
     copy

@@ -19,7 +19,8 @@ const MAX_NAME_CHARS: usize = 24;
 
 /// Returns the rows for the short report of a pass.
 pub(super) fn short_rows(scenario: &Scenario) -> Vec<Row> {
-    let mut rows = Vec::from_iter(describe_round_trips(scenario).map(|text| Row::text("round trips", &text)));
+    let mut rows: Vec<_> =
+        describe_round_trips(scenario).map(|text| Row::text("round trips", &text)).into_iter().collect();
     rows.extend(describe_links(scenario).map(|text| Row::text("links", &text)));
     rows.extend(names_row(scenario, scenario.members().iter(), MAX_NAMES_OF_PASS));
     rows

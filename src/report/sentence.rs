@@ -153,7 +153,7 @@ pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
         let name = count_faults(&fault.fault, 1);
         match &fault.fault {
             FaultKind::Crash(nodes) | FaultKind::Kill(nodes) => {
-                format!("{name} of {}", abbreviate_nodes(&Vec::from_iter(nodes.iter())))
+                format!("{name} of {}", abbreviate_nodes(&nodes.iter().collect::<Vec<_>>()))
             }
             FaultKind::Action(_) => name,
             FaultKind::ClockStep(step) => format!("{name} by {}", step.by),

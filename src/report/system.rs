@@ -13,7 +13,8 @@ use crate::scenario::Scenario;
 
 /// Returns the facts about a run, as (label, text). A run that does not pass needs only its settings.
 pub(super) fn list_facts(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {
-    let mut facts = Vec::from_iter(describe_excused_exits(summary).map(|text| ("restarted", text)));
+    let mut facts: Vec<_> =
+        describe_excused_exits(summary).map(|text| ("restarted", text)).into_iter().collect();
     facts.extend(describe_variation(scenario, summary));
     let Some(system) = &scenario.system else { return facts };
     let settings = system

@@ -265,7 +265,7 @@ impl HuntResult {
                 continue;
             }
             for replaced in
-                Vec::from_iter(self.failures.extract_if(.., |earlier| finding.stands_for(earlier)))
+                self.failures.extract_if(.., |earlier| finding.stands_for(earlier)).collect::<Vec<_>>()
             {
                 finding.absorb(&replaced);
             }

@@ -59,13 +59,13 @@ pub(crate) struct Reach {
 
 impl Reach {
     pub(crate) fn add(&mut self, other: &Reach) {
-        for (group, count) in other.faults.iter() {
+        for (group, count) in &other.faults {
             *self.faults.entry(*group).or_default() += count;
         }
-        for (name, count) in other.seen.iter() {
+        for (name, count) in &other.seen {
             *self.seen.entry(name.clone()).or_default() += count;
         }
-        for (name, count) in other.actions.iter() {
+        for (name, count) in &other.actions {
             *self.actions.entry(name.clone()).or_default() += count;
         }
         self.steps.add(&other.steps);

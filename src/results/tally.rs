@@ -235,13 +235,13 @@ mod tests {
     #[test]
     fn failures_with_one_title_are_counted_by_their_identity() {
         let tally = count(&["a", "b", "a"].map(|identity| outcome(Verdict::Fail, identity)));
-        assert_eq!(Vec::from_iter(tally.failures.values().map(|failure| failure.runs)), [2, 1]);
+        assert_eq!(tally.failures.values().map(|failure| failure.runs).collect::<Vec<_>>(), [2, 1]);
     }
 
     #[test]
     fn many_minor_warnings_do_not_displace_an_important_one() {
-        let mut outcomes =
-            Vec::from_iter((0..100).map(|number| warned(WarningTopic::Faults, &number.to_string())));
+        let mut outcomes: Vec<_> =
+            (0..100).map(|number| warned(WarningTopic::Faults, &number.to_string())).collect();
         outcomes.push(warned(WarningTopic::Nodes, "stuck"));
         assert_eq!(count(&outcomes).warnings[0].text, "stuck");
     }

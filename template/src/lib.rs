@@ -114,7 +114,7 @@ impl Node for MyNode {
     /// `replay` and `view` show how each event changes this.
     /// It is sorted, so that nodes with the same values have equal states.
     fn inspect_state(&self) -> impl Serialize {
-        BTreeSet::from_iter(self.seen.iter())
+        self.seen.iter().collect::<BTreeSet<_>>()
     }
 }
 

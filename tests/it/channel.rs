@@ -94,7 +94,7 @@ impl Node for Stream {
                 match ctx.config().flaw {
                     Flaw::AcceptsAnyOffset => self.inbox.receive(&bytes, ctx),
                     Flaw::DamagesBytes => {
-                        self.inbox.receive(&Vec::from_iter(new.iter().map(|byte| byte | 1)), ctx)
+                        self.inbox.receive(&new.iter().map(|byte| byte | 1).collect::<Vec<_>>(), ctx)
                     }
                     Flaw::DeliversNothing => {}
                     _ => self.inbox.receive(new, ctx),

@@ -239,7 +239,7 @@ fn a_transcript_names_the_changes_that_a_crash_loses() {
         assert_eq!(summary.digest, run_with_stories(of::<Store>(), &scenario, None).digest);
         (summary.verdict, String::from_utf8(text).unwrap())
     };
-    let runs = Vec::from_iter((0..10).map(transcribe));
+    let runs: Vec<_> = (0..10).map(transcribe).collect();
     assert!(runs.iter().any(|(verdict, _)| *verdict == Verdict::Fail));
     for (verdict, text) in runs {
         assert_eq!(text.contains("change_lost   log: nothing -> [7]"), verdict == Verdict::Fail, "{text}");

@@ -34,7 +34,7 @@ struct Mixer<const KIND: u8> {
 
 impl<const KIND: u8> Mixer<KIND> {
     fn mix(&mut self, input: &str, ctx: &mut Context<'_, Self>) {
-        let peers = Vec::from_iter(ctx.peers());
+        let peers: Vec<_> = ctx.peers().collect();
         let seen = format!("{KIND} {input} {} {:?} {peers:?}", ctx.me(), ctx.now().as_nanos());
         for byte in seen.bytes() {
             self.hash = (self.hash ^ u32::from(byte)).wrapping_mul(16_777_619);
@@ -50,7 +50,7 @@ impl<const KIND: u8> Mixer<KIND> {
             0 => ctx.cancel_timer(timer % 3),
             1 => ctx.send(peers[usize::from(peer) % peers.len()], message),
             2 => {
-                for peer in peers.iter() {
+                for peer in &peers {
                     ctx.send(*peer, message.clone());
                 }
             }

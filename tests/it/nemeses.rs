@@ -62,7 +62,10 @@ fn a_swarm_draws_from_the_listed_kinds_and_keeps_to_max_faults() {
         assert!(faults.iter().filter(|fault| fault.fault.name() == "crash").count() <= 32, "seed {seed}");
         names.extend(faults.iter().map(|fault| fault.fault.name()));
     }
-    assert_eq!(Vec::from_iter(names), ["aimed", "crash", "disk", "kill", "pause_clients", "stall"]);
+    assert_eq!(
+        names.into_iter().collect::<Vec<_>>(),
+        ["aimed", "crash", "disk", "kill", "pause_clients", "stall"]
+    );
 }
 
 #[test]
@@ -81,7 +84,10 @@ fn each_seed_draws_its_load_and_the_saved_scenario_has_the_values() {
         clients.extend(saved.concurrency);
         keys.extend(serde_json::from_str::<Value>(&saved.workload.config.0).unwrap()["key_count"].as_u64());
     }
-    assert_eq!((Vec::from_iter(clients), Vec::from_iter(keys)), (vec![2, 3, 4], vec![1, 2, 3]));
+    assert_eq!(
+        (clients.into_iter().collect::<Vec<_>>(), keys.into_iter().collect::<Vec<_>>()),
+        (vec![2, 3, 4], vec![1, 2, 3])
+    );
 }
 
 #[test]

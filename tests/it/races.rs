@@ -58,7 +58,7 @@ impl Node for Replicator {
             if ctx.config().whole { vec![writes] } else { writes.into_iter().map(|it| vec![it]).collect() };
         let me = ctx.me();
         for node in ctx.nodes().iter().filter(|node| *node != me).collect::<Vec<_>>() {
-            for writes in messages.iter() {
+            for writes in &messages {
                 ctx.send(node, Message::Written { writes: writes.clone() });
             }
         }

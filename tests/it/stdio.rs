@@ -65,7 +65,7 @@ fn transcript(host: &mut Stdio, lines: &[String]) -> String {
             Sent::read(line);
             log += &format!("> {line}\n");
         }
-        for _ in out.log.iter() {
+        for _ in &out.log {
             log += "! skipped
 "
         }

@@ -151,7 +151,7 @@ fn a_pass_names_the_rare_paths_that_it_has_not_tried() {
 
 #[test]
 fn the_longest_list_of_values_is_accepted() {
-    let scenario = to_scenario(json!({ "retries": { "@vary": Vec::from_iter(0..20_000) } }));
+    let scenario = to_scenario(json!({ "retries": { "@vary": (0..20_000).collect::<Vec<_>>() } }));
     assert!(scenario.to_concise_json().contains("19999"));
 }
 
@@ -163,7 +163,7 @@ fn a_misspelt_path_gets_a_warning() {
 
 #[test]
 fn invalid_lists_are_rejected_before_any_run() {
-    let many = json!({ "@vary": Vec::from_iter(0..200) });
+    let many = json!({ "@vary": (0..200).collect::<Vec<_>>() });
     for (settings, expected) in [
         (json!({ "retries": { "@vary": [1, 2, "x"] } }), "protocol.cached-echo.retries: "),
         (json!({ "retries": { "@vary": [] } }), "retries.@vary: write a list"),

@@ -45,9 +45,9 @@ fn a_page_has_a_test_if_and_only_if_it_has_commands() {
     let has_commands = |page: &String| {
         parse_blocks(&read(page)).iter().any(|block| matches!(block.kind, Kind::Console(_) | Kind::Script))
     };
-    let with_commands = Vec::from_iter(list_pages("docs").into_iter().filter(has_commands));
+    let with_commands: Vec<_> = list_pages("docs").into_iter().filter(has_commands).collect();
 
-    let mut tested = Vec::from_iter(PAGES.iter().map(|(folder, page)| to_path(folder, page)));
+    let mut tested: Vec<_> = PAGES.iter().map(|(folder, page)| to_path(folder, page)).collect();
     tested.push(rust_tutorial::PAGE.to_owned());
     tested.sort();
     assert_eq!(tested, with_commands);

@@ -97,7 +97,7 @@ pub fn run(programs: &[PathBuf], bugs: &[String], limit_seconds: f64) -> Result<
     let is_chosen = |bug: &str| bugs.is_empty() || bugs.iter().any(|chosen| chosen == bug);
     let benchmark = Benchmark { folder: compile_fixtures()?, limit_seconds };
 
-    let names = Vec::from_iter(programs.iter().map(|program| program.display().to_string()));
+    let names: Vec<_> = programs.iter().map(|program| program.display().to_string()).collect();
     println!("| program | bug | {} |\n|---|---|{}", names.join(" | "), "---|".repeat(names.len()));
     benchmark.print_group("services", &SERVICES, programs, &is_chosen)?;
     benchmark.print_group("rules", &RULES, programs, &is_chosen)
@@ -185,7 +185,7 @@ impl Benchmark {
 
 /// Returns the upper median. A miss counts as longer than any time.
 fn find_median(finds: &[Option<Find>]) -> Option<Find> {
-    let mut found = Vec::from_iter(finds.iter().flatten().cloned());
+    let mut found: Vec<_> = finds.iter().flatten().cloned().collect();
     found.sort_by(|a, b| a.cpu_seconds.total_cmp(&b.cpu_seconds));
     found.into_iter().nth(finds.len() / 2)
 }
@@ -195,7 +195,7 @@ fn format_times(finds: &[Option<Find>]) -> String {
         Some(find) => format!("{:.1}", find.cpu_seconds),
         None => "miss".to_owned(),
     };
-    Vec::from_iter(finds.iter().map(format)).join(", ")
+    finds.iter().map(format).collect::<Vec<_>>().join(", ")
 }
 
 /// Returns the number of finds of each strategy, such as "steps 3, swarm 1".
@@ -204,7 +204,7 @@ fn format_strategies(finds: &[Option<Find>]) -> String {
     for find in finds.iter().flatten() {
         *counts.entry(find.strategy.as_deref().unwrap_or("no strategy")).or_default() += 1;
     }
-    Vec::from_iter(counts.iter().map(|(name, count)| format!("{name} {count}"))).join(", ")
+    counts.iter().map(|(name, count)| format!("{name} {count}")).collect::<Vec<_>>().join(", ")
 }
 
 fn print_row(
@@ -215,6 +215,6 @@ fn print_row(
 ) {
     println!(
         "| {program} | {bug} | {} |",
-        Vec::from_iter(columns.iter().map(|column| format(column))).join(" | ")
+        columns.iter().map(|column| format(column)).collect::<Vec<_>>().join(" | ")
     );
 }

@@ -54,7 +54,7 @@ pub fn search<N: Node<Workload: Workload>>(
 ) -> bool {
     let load = scenario.workload_config::<N::Workload>();
     let draw = |seed| Scenario { seed, nemesis: None, ..scenario.clone() }.setup::<N>();
-    let setups = Vec::from_iter((seed..seed + 16).map(draw));
+    let setups: Vec<_> = (seed..seed + 16).map(draw).collect();
     (seed..).take_while(|_| goes_on()).any(|seed| {
         let setup = &setups[seed as usize % setups.len()];
         catch_node_panic(|| Cluster::new(setup, seed).fails(&load)).unwrap_or(true)
@@ -181,7 +181,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
 
     /// Delivers all messages and fires timers in turns, until each node has spent [`SETTLE`].
     fn settle(&mut self) {
-        let limits = Vec::from_iter(self.clocks.iter().map(|clock| *clock + SETTLE));
+        let limits: Vec<_> = self.clocks.iter().map(|clock| *clock + SETTLE).collect();
         let mut has_fired = true;
         while has_fired || !self.bag.is_empty() {
             for sent in std::mem::take(&mut self.bag) {

@@ -93,7 +93,7 @@ fn measure_row(args: &Args, subject: &Subject, bug: &str) -> Result<Vec<String>>
 
 /// Returns the median, and how many searches have found the bug if not all have.
 fn format_median(times: &[Option<f64>], seed_count: u64) -> String {
-    let mut found = Vec::from_iter(times.iter().flatten());
+    let mut found: Vec<_> = times.iter().flatten().collect();
     found.sort_by(|a, b| a.total_cmp(b));
     let median = found.get(seed_count as usize / 2).map_or("miss".to_owned(), |time| format!("{time:.3}"));
     if found.is_empty() || found.len() == times.len() {

@@ -188,7 +188,8 @@ impl Difference<'_> {
             }
             DifferenceKind::Order(index, rests) => {
                 let text = format!("the same elements, in another order from index {index} on");
-                let show_rest = |rest: &[Json]| format!("[{}]", show_elements(&Vec::from_iter(rest), extent));
+                let show_rest =
+                    |rest: &[Json]| format!("[{}]", show_elements(&rest.iter().collect::<Vec<_>>(), extent));
                 match extent {
                     Extent::Short => text,
                     Extent::Whole => format!("{text}: {}", describe_values(rests.map(show_rest))),

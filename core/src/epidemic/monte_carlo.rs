@@ -144,7 +144,7 @@ pub(crate) fn run_trials(
         runners.push(TrialRunner::new(setting)?);
     }
     if let Some(links) = links().map(Arc::new) {
-        for runner in runners.iter_mut() {
+        for runner in &mut runners {
             runner.links = Some(Arc::clone(&links));
         }
     }
@@ -159,7 +159,7 @@ pub(crate) fn run_trials(
         if runners.iter().any(TrialRunner::is_interrupted) {
             break;
         }
-        for runner in runners.iter_mut() {
+        for runner in &mut runners {
             total.merge(runner.take_sums());
         }
         progress(finished_count);

@@ -193,7 +193,7 @@ mod tests {
             assert!(differing_indices(&ours, &ours).is_empty());
             let indices: Vec<u64> = (0..length).filter(|index| index % 3 == 0 || *index > 60).collect();
             let mut theirs = ours.clone();
-            for index in indices.iter() {
+            for index in &indices {
                 theirs[*index as usize] += 1_000;
             }
             assert_eq!(differing_indices(&ours, &theirs), indices);

@@ -433,7 +433,7 @@ impl Flood {
             self.durable.disk = Disk::Complete(disk);
             return;
         }
-        for peer in silent_peers.iter() {
+        for peer in &silent_peers {
             ctx.send(*peer, Message::Hello { disk });
         }
         ctx.set_timer(Timer::Hello, retry);

@@ -175,7 +175,7 @@ impl Log {
             return;
         }
         let mut log = topic.log.clone();
-        for (_, op) in topic.waiting.iter() {
+        for (_, op) in &topic.waiting {
             _ = log.apply(op);
         }
         let has_writes = log != topic.log;

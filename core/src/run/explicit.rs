@@ -61,7 +61,7 @@ pub fn move_requests(scenario: &mut Scenario, moved: &[MovedRequest]) -> Vec<usi
         operations[index] = ExplicitOperation { at, client, node, ..operations[index].clone() };
     }
 
-    let mut indices = Vec::from_iter(0..operations.len());
+    let mut indices: Vec<_> = (0..operations.len()).collect();
     indices.sort_by_key(|index| (operations[*index].at, *index));
     *operations = indices.iter().map(|index| operations[*index].clone()).collect();
     indices

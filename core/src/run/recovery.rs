@@ -360,7 +360,7 @@ fn follow_plan(
 ) -> Result<(), CheckError> {
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
     let may_lose_writes = !past.wipes.is_empty() || past.excuses_outage(scenario);
-    let reads = Vec::from_iter((0..shape.read_count).map(PlannedRequest::Read));
+    let reads: Vec<_> = (0..shape.read_count).map(PlannedRequest::Read).collect();
     rounds.read(&reads, if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
     if !unready.is_empty() {
         require_ready(&unready, &rounds.cluster.list_outlines())?;

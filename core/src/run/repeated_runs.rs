@@ -93,7 +93,7 @@ impl Judgement {
 /// whether all disks of the cluster, or of a role that it relies on, were lost before the failure.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut copies = DurableCopies::new(values);
-    let mut stores = Vec::from_iter(list_stores(protocol, scenario).into_iter().map(IntactDisks::new));
+    let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();
     let mut observers = MultiObserver(vec![&mut copies]);
     observers.0.extend(stores.iter_mut().map(|store| store as &mut dyn Observer));
     let summary = protocol.run(scenario, None, Some(&mut observers));
@@ -107,7 +107,7 @@ pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Valu
 /// Returns the sets of nodes that may have the only copies of some data.
 fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>> {
     let members = scenario.members();
-    let all = Vec::from_iter((0..scenario.nodes).map(NodeId).filter(|node| members.contains(*node)));
+    let all: Vec<_> = (0..scenario.nodes).map(NodeId).filter(|node| members.contains(*node)).collect();
     let Some(layout) = protocol.role_layout(&scenario.protocol) else { return vec![all] };
 
     let diskless = list_diskless_nodes(&layout, scenario.nodes);

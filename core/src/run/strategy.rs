@@ -237,7 +237,7 @@ fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWal
 fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Scenario> {
     let nemesis =
         scenario.nemesis.as_ref().filter(|nemesis| nemesis.is_reactive() && nemesis.max_faults.is_none())?;
-    let absences = Vec::from_iter(nemesis.kinds_to_mix().into_iter().flat_map(Absence::list_of).copied());
+    let absences: Vec<_> = nemesis.kinds_to_mix().into_iter().flat_map(Absence::list_of).copied().collect();
     if absences.is_empty() || Key::new(scenario.seed, "chained").stream().below(CHAINED_SHARE) > 0 {
         return None;
     }
@@ -457,7 +457,7 @@ mod tests {
             Ok(())
         });
         let Err(TestError::Fail(_, storm)) = result else { panic!("some storm takes the fatal path") };
-        assert_eq!(Vec::from_iter(storm.scenario().protocol.list_rare_paths().into_keys()), ["fatal"]);
+        assert_eq!(storm.scenario().protocol.list_rare_paths().into_keys().collect::<Vec<_>>(), ["fatal"]);
 
         let others = text.replace("{}", r#"{ "@rare_paths": { "late": 1, "harmless": 1 } }"#);
         let summary = Storm::from_scenario::<Fragile>(&others).run();

@@ -247,7 +247,7 @@ pub fn synopsis(summary: &Summary) -> Synopsis {
     (summary.synopsis_of)(&RunFigures {
         succeeded,
         unsuccessful: fail + info,
-        rows: &Vec::from_iter(rows.cloned()),
+        rows: &rows.cloned().collect::<Vec<_>>(),
         metrics: &summary.metrics,
         node_count: summary.nodes,
         served_role: summary.programs.served_role,
@@ -366,9 +366,9 @@ impl WorkloadResult {
         let workload = self.name;
         let undeclared =
             measured.iter().find(|(name, _)| Figure::find(self.declared_figures, name).is_none());
-        let warnings = Vec::from_iter(undeclared.map(|(name, _)| {
+        let warnings: Vec<_> = undeclared.map(|(name, _)| {
         format!("the judge of {workload} returns the figure `{name}`, but METRICS does not have it, so no table shows it")
-        }));
+        }).into_iter().collect();
         let mut metrics = Vec::new();
         for figure in self.declared_figures.iter().filter(|figure| figure.unit != Unit::Within) {
             let measurement = measured.iter().find(|(name, _)| *name == figure.name);

@@ -31,7 +31,7 @@ pub fn list_untried_paths(scenario: &Scenario, summary: &Summary) -> Vec<&'stati
 
 /// Names rare paths that were not tried, and says how to try them. `None` if there are none.
 pub fn describe_untried_paths(names: impl IntoIterator<Item = &'static str>) -> Option<String> {
-    let names = Vec::from_iter(names.into_iter().map(|name| format!("`{}`", printable(name))));
+    let names: Vec<_> = names.into_iter().map(|name| format!("`{}`", printable(name))).collect();
     let noun = if names.len() == 1 { "path" } else { "paths" };
     let advice = r#"a hunt draws them, and so does "@rare_paths": "random" in the protocol's settings"#;
     (!names.is_empty()).then(|| format!("the rare {noun} {} ({advice})", names.join(", ")))
@@ -57,8 +57,8 @@ pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'stat
     let paths = taken.map(|path| format!("{} ({})", path.name, format_count(path.taken_count, "time")));
 
     let mut facts = vec![
-        ("settings", Vec::from_iter(settings).join(" · ")),
-        ("rare paths", Vec::from_iter(paths).join(" · ")),
+        ("settings", settings.into_iter().collect::<Vec<_>>().join(" · ")),
+        ("rare paths", paths.into_iter().collect::<Vec<_>>().join(" · ")),
     ];
     if summary.fingerprint(scenario).is_none() {
         facts.extend(
@@ -73,7 +73,8 @@ pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'stat
 /// of probability 1. Its first uses no longer depend on the times of requests, so these can shrink.
 pub(super) fn list_simpler(scenario: &Scenario) -> Vec<Scenario> {
     let paths = scenario.protocol.list_rare_paths();
-    let mut candidates = Vec::from_iter(paths.keys().map(|name| with_chance(scenario, name, Chance::NEVER)));
+    let mut candidates: Vec<_> =
+        paths.keys().map(|name| with_chance(scenario, name, Chance::NEVER)).collect();
     for (index, setting) in scenario.protocol.list_varied(scenario.seed).iter().enumerate() {
         let earlier = setting.values.iter().take_while(|value| **value != setting.drawn);
         candidates.extend(earlier.map(|value| with_value(scenario, index, value)));

@@ -92,7 +92,7 @@ impl Walks {
     /// `None` if they can use none of its kinds, or have no time.
     pub fn new(scenario: &Scenario) -> Option<Walks> {
         let nemesis = scenario.nemesis.as_ref()?;
-        let nodes = Vec::from_iter(scenario.members().iter());
+        let nodes: Vec<_> = scenario.members().iter().collect();
         let kinds = nemesis.kinds_to_mix();
         let moves = Move::list_allowed(&kinds, nodes.len());
 

@@ -107,8 +107,8 @@ impl ScenarioFile {
 /// Adds the keys of the file to the allowed ones, if the error is an unknown key of the scenario itself.
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
     if error.allowed.iter().any(|key| key == "$schema") {
-        let allowed =
-            Vec::from_iter(error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY, FOUND_KEY]));
+        let allowed: Vec<_> =
+            error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY, FOUND_KEY]).collect();
         let complete = ScenarioError::unknown_name("key", &error.path, &allowed);
         error.text = complete.text;
         error.allowed = complete.allowed;

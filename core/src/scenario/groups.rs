@@ -105,13 +105,13 @@ fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option
         // The running total is rounded, so shares that add up to 1 cover all nodes.
         total_share += share.as_f64();
         let end = ((total_share * f64::from(node_count)).round() as usize).min(unnamed.len());
-        for node in unnamed[start..end].iter() {
+        for node in &unnamed[start..end] {
             assignment[*node] = Some(index);
         }
         start = end;
     }
     let rest_group = groups.iter().position(|group| group.nodes == Some(Group::Rest));
-    for node in unnamed[start..].iter() {
+    for node in &unnamed[start..] {
         assignment[*node] = rest_group;
     }
     assignment

@@ -99,7 +99,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Numbers the clients from `first_client`, and assigns `nodes` to them round-robin.
     #[cfg(all(unix, feature = "cli"))]
     pub fn numbered_from(mut self, first_client: u32, nodes: Vec<NodeId>) -> Clients<Q, A> {
-        for worker in self.workers.iter_mut() {
+        for worker in &mut self.workers {
             worker.client.0 += first_client;
         }
         Clients { first_client, nodes, ..self }

@@ -112,7 +112,7 @@ impl AttachedObserver<'_> {
     pub(super) fn report_send(&mut self, now: Time, src: NodeId, dst: &dyn fmt::Display, body: &dyn Payload) {
         if self.wants_sends() {
             self.report_logs();
-            for observer in self.observer.iter_mut() {
+            if let Some(observer) = &mut self.observer {
                 observer.see_send(now, src, dst, &body.body());
             }
         }
@@ -197,7 +197,7 @@ impl MultiObserver<'_> {
 
 impl Observer for MultiObserver<'_> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        for observer in self.0.iter_mut() {
+        for observer in &mut self.0 {
             observer.see(now, event);
         }
     }
@@ -211,7 +211,7 @@ impl Observer for MultiObserver<'_> {
     }
 
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
-        for observer in self.0.iter_mut() {
+        for observer in &mut self.0 {
             observer.see_state(now, node, state);
         }
     }

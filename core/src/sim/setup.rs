@@ -121,7 +121,7 @@ impl<N: Node> Setup<N> {
         let rename = |node: NodeId| nodes[node.index()];
         let (count, absent) = size_and_absent(nodes);
         let mut operations = self.operations;
-        for operation in operations.iter_mut() {
+        for operation in &mut operations {
             operation.node = rename(operation.node);
         }
         Setup {

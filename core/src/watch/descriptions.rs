@@ -103,7 +103,7 @@ pub(crate) fn split_losses(text: &str) -> impl Iterator<Item = &str> {
 /// Joins the first few losses to a phrase, and counts the others.
 pub(crate) fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> String {
     const MAX_NAMED: usize = 3;
-    let losses = Vec::from_iter(losses);
+    let losses: Vec<_> = losses.into_iter().collect();
     if losses.len() > MAX_NAMED {
         let others = format_thousands((losses.len() + 1 - MAX_NAMED) as u64);
         return format!("{} and {others} other changes", losses[..MAX_NAMED - 1].join(", "));

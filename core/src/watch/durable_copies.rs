@@ -148,7 +148,7 @@ pub(crate) struct IntactDisks {
 
 impl IntactDisks {
     pub(crate) fn new(nodes: Vec<NodeId>) -> IntactDisks {
-        let all = IndexSet::from_iter(nodes);
+        let all: IndexSet<_> = nodes.into_iter().collect();
         IntactDisks { intact: Holders { nodes: all.clone(), was_lost: false }, all, lost_at: None }
     }
 

@@ -258,7 +258,7 @@ impl Observer for LostValueTraces<'_> {
                 }
             }
             _ => {
-                for history in self.histories.iter_mut() {
+                for history in &mut self.histories {
                     history.see(time, event);
                 }
             }

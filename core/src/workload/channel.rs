@@ -119,7 +119,7 @@ impl Workload for Channel {
         let received: usize = flows.iter().map(|flow| flow.received_count()).sum();
         let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_))).count();
 
-        let mut problems = Vec::from_iter(flows.iter().filter_map(|flow| flow.violation.clone()));
+        let mut problems: Vec<_> = flows.iter().filter_map(|flow| flow.violation.clone()).collect();
         if problems.is_empty() {
             problems.extend(flows.iter().filter_map(|flow| flow.describe_undelivered()));
         }
@@ -167,7 +167,7 @@ fn extend_load(
 ) -> Vec<Operation<Request>> {
     let flows = list_flows(config, history, events, context);
     let mut id = history.iter().map(|entry| message_of(entry).id).max().unwrap_or(0);
-    let stuck = Vec::from_iter(flows.iter().filter_map(|flow| flow.find_stuck()));
+    let stuck: Vec<_> = flows.iter().filter_map(|flow| flow.find_stuck()).collect();
 
     let mut operations = Vec::new();
     let mut at = context.ended;

@@ -75,7 +75,7 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     fn judge(history: &[EntryOf<Self>], (): &(), context: &RunContext<'_>) -> Judged<()> {
         let mut findings = Findings::new(history);
         findings.silent_nodes.retain(|node| !context.fault_log.excuses_silence(*node));
-        let mut problems = Vec::from_iter(findings.divergence(context));
+        let mut problems: Vec<_> = findings.divergence(context).into_iter().collect();
         problems.extend(findings.silent_nodes.iter().map(|node| context.silence(*node, "read")));
         let mut judged = match findings.why_nothing_is_proved().filter(|_| problems.is_empty()) {
             Some(reason) => {

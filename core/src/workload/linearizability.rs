@@ -183,7 +183,7 @@ fn search_with_log<O: Object>(
         end.push_successors(object, &unended, node, &mut successors);
         successors.retain(|next| !object.is_dead_end(previous, next, end));
         if let Some((log, node)) = logged {
-            for next in successors.iter_mut() {
+            for next in &mut successors {
                 log.add_update(&node, next, end, &unended);
             }
         }

@@ -73,7 +73,10 @@ impl Workload for Membership {
     fn synopsis(run: &RunFigures<'_>) -> Synopsis {
         let false_alarms = run.count("false_alarms");
         Synopsis {
-            rows: Vec::from_iter((false_alarms > 0).then(|| ("false alarms", false_alarms.to_string()))),
+            rows: (false_alarms > 0)
+                .then(|| ("false alarms", false_alarms.to_string()))
+                .into_iter()
+                .collect(),
             durations: Some(("all know", "all_know")),
             message_rate: run.metric("msgs_per_node_s").as_f64().map(|rate| (rate, "per node and second")),
             blames_lost_messages: false_alarms > 0,

@@ -81,7 +81,7 @@ impl<M: Model> Workload for Linearizable<M> {
     }
 
     fn keys(request: &M::Request) -> Vec<Value> {
-        Vec::from_iter(M::key(request))
+        M::key(request).into_iter().collect()
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {

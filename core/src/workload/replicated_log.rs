@@ -76,7 +76,8 @@ impl Workload for ReplicatedLog {
         let mut log = Log::new(history, context);
         let commits = list_commits(history, events);
         // Later violations are usually consequences of the first one.
-        let mut problems = Vec::from_iter(commits.into_iter().find_map(|commit| log.add(commit).err()));
+        let mut problems: Vec<_> =
+            commits.into_iter().find_map(|commit| log.add(commit).err()).into_iter().collect();
         let has_events = context.grace.is_none();
         if problems.is_empty() && has_events {
             problems = log.list_missing_commits(history, events);

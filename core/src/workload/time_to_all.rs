@@ -294,7 +294,7 @@ impl PropagationTimes {
     /// Returns the "time to all" report line, followed by "elapsed to all" if including downtime changes the
     /// quantiles.
     pub fn rows(&self, noun: &str) -> Vec<(&'static str, String)> {
-        let mut rows = Vec::from_iter(self.row(noun));
+        let mut rows: Vec<_> = self.row(noun).into_iter().collect();
         let cells = format_quantiles(&self.elapsed);
         if self.elapsed.count() > 0 && cells != format_quantiles(&self.since_ack) {
             let text = format!("{cells}  ms, including the time that nodes were down or paused");

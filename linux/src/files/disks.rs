@@ -131,7 +131,7 @@ impl Disks {
 
     /// Returns all disks, by ascending node.
     fn list(&self) -> Vec<(NodeId, SharedDisk)> {
-        let mut disks = Vec::from_iter(lock(&self.0).by_node.clone());
+        let mut disks: Vec<_> = lock(&self.0).by_node.clone().into_iter().collect();
         disks.sort_by_key(|(node, _)| *node);
         disks
     }

@@ -188,7 +188,7 @@ impl Process {
         self.timers.on_exec();
         self.exec_count += 1;
         self.libc_image = (0, 0);
-        for generators in self.generators.iter_mut() {
+        if let Some(generators) = &mut self.generators {
             generators.on_exec();
         }
         self.init_program()

@@ -95,7 +95,7 @@ impl SocketTable {
         let mut has_hit = false;
         for fault in immediate {
             let in_use = self.connections.iter().filter(|each| !each.is_orphan);
-            let mut candidates = Vec::from_iter(in_use.map(|connection| connection.endpoints));
+            let mut candidates: Vec<_> = in_use.map(|connection| connection.endpoints).collect();
             candidates.retain(|endpoints| fault.covers(*endpoints) && self.is_working(*endpoints));
             if !candidates.is_empty() {
                 self.break_connection(&fault, fault.key.stream().pick_one(&candidates));

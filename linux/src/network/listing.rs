@@ -229,7 +229,7 @@ impl SocketTable {
             let [local, remote] = [entry.local, entry.remote].map(|address| {
                 let ip = family.encode_ip(address.ip());
                 let words = ip.as_chunks().0.iter().map(|word| format!("{:08X}", u32::from_le_bytes(*word)));
-                format!("{}:{:04X}", Vec::from_iter(words).concat(), address.port())
+                format!("{}:{:04X}", words.into_iter().collect::<Vec<_>>().concat(), address.port())
             });
             let send_queue = if state == TcpState::Listen { 0 } else { entry.send_queue };
             let line = format!(

@@ -52,7 +52,7 @@ pub(crate) fn close_files(caller: &mut Caller<'_>, fds: &RangeInclusive<u32>) ->
         thread
             .tracee
             .replace_arguments(&Syscall::from_registers(&registers).with_argument(0, moved_fd as u64));
-        for pending in thread.pending.iter_mut() {
+        if let Some(pending) = &mut thread.pending {
             pending.moved_fd = Some(moved_fd as u32);
         }
     }

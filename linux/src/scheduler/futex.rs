@@ -285,7 +285,7 @@ mod tests {
 
     fn futexes(threads: &[ThreadId]) -> Futexes {
         let mut futexes = Futexes::default();
-        for thread in threads.iter() {
+        for thread in threads {
             futexes.add(*thread, FIRST, 0, MATCH_ANY);
         }
         futexes

@@ -87,7 +87,7 @@ fn wait_at_futexes(node: &mut Node, id: ThreadId, call: Syscall, futexes: &[(Fut
 
 fn wake_futex(node: &mut Node, futex: Futex, count: u32, mask: u32) -> usize {
     let woken_threads = node.scheduler.futexes.wake(futex, count, mask);
-    for (id, result) in woken_threads.iter() {
+    for (id, result) in &woken_threads {
         node.scheduler.wake(*id, Action::Return(*result));
     }
     woken_threads.len()

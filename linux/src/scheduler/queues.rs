@@ -421,7 +421,7 @@ impl Scheduler {
             if let Some((_, Some(deadline))) = &mut thread.wait {
                 *deadline = deadline.saturating_sub(elapsed);
                 self.deadlines.insert((*deadline, *id));
-                for pending in thread.pending.iter_mut() {
+                if let Some(pending) = &mut thread.pending {
                     pending.deadline = Some(*deadline);
                 }
             }

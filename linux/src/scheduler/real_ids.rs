@@ -114,7 +114,7 @@ fn translate_call(node: &Node, id: ThreadId, call: &Syscall) -> RealCall {
                 );
             }
             IdInput::SentCredentials(index) => {
-                for address in find_credentials(memory, arguments[index]) {
+                if let Some(address) = find_credentials(memory, arguments[index]) {
                     replace_word(address, IdKind::Task);
                 }
             }

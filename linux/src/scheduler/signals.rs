@@ -96,7 +96,7 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
         // The kernel only checks the call, because it could not tell this signal from that of the watchdog.
         SIGSTOP => real_call.arguments[signal_index] = 0,
         SIGKILL => {
-            for pid in recipients.iter() {
+            for pid in &recipients {
                 release_robust_mutexes_of_process(node, *pid);
             }
         }

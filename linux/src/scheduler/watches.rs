@@ -178,7 +178,7 @@ impl Watches {
         };
         let mut has_events =
             self.epoll.is_some() && polled.last().is_some_and(|file| !file.revents().is_empty());
-        for id in ready.iter() {
+        for id in &ready {
             self.remove(*id);
         }
         while has_events && let Some(epoll) = &self.epoll {
@@ -198,7 +198,7 @@ impl Watches {
         let watched = self.by_descriptor.range((pid, *fds.start(), 0)..);
         let closed = watched.take_while(|(watched_pid, fd, _)| *watched_pid == pid && fds.contains(fd));
         let threads: Vec<ThreadId> = closed.map(|(_, _, id)| *id).collect();
-        for id in threads.iter() {
+        for id in &threads {
             self.remove(*id);
         }
         threads

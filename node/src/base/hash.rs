@@ -127,7 +127,7 @@ impl<C: HashState> Hasher for Words<C> {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let (words, tail) = bytes.as_chunks::<8>();
-        for word in words.iter() {
+        for word in words {
             self.write_u64(u64::from_le_bytes(*word));
         }
         if !tail.is_empty() {

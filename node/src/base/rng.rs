@@ -349,7 +349,7 @@ impl PairCounts {
         if self.inserted_count == 0 {
             self.next_epoch();
         }
-        for pair in pairs[self.inserted_count..].iter() {
+        for pair in &pairs[self.inserted_count..] {
             self.add(*pair);
         }
         self.inserted_count = pairs.len();

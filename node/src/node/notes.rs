@@ -175,9 +175,8 @@ mod tests {
         log::error!("outside a handler");
         node.elapse(Span::from_secs(3));
 
-        let lines = Vec::from_iter(
-            node.notes().iter().map(|line| format!("{} {} {}", line.at, line.node, line.text)),
-        );
+        let lines: Vec<_> =
+            node.notes().iter().map(|line| format!("{} {} {}", line.at, line.node, line.text)).collect();
         assert_eq!(lines, ["0.000s n1 WARN starts with 0 values", "2.000s n1 INFO elected term=3"]);
     }
 }

@@ -246,7 +246,7 @@ impl Stdio {
         let open_requests = BTreeMap::new();
         let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
         if let InitState::Waiting { lines, .. } = std::mem::replace(&mut self.state, running) {
-            for text in lines.iter() {
+            for text in &lines {
                 self.handle_line(text, now);
             }
         }

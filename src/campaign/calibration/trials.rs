@@ -75,7 +75,7 @@ impl Trial {
 
         // An upgrade or a fault of --set would be measured, too, and a drawn count may leave out the node.
         let mut scenario = (hunt.load)(&settings)?;
-        scenario.faults = Vec::from_iter(self.fault.clone());
+        scenario.faults = self.fault.clone().into_iter().collect::<Vec<_>>();
         if let Some(budget) = EventBudget::new(&settings) {
             budget.apply(&mut scenario, self.cost, rate, self.time_limit.as_secs_f64());
         }

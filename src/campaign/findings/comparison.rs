@@ -73,7 +73,7 @@ impl Examiner<'_> {
                     (false, false) => true,
                 }
         };
-        let candidates = Vec::from_iter(runs.extract_if(.., is_candidate));
+        let candidates: Vec<_> = runs.extract_if(.., is_candidate).collect();
         let mut untested = Vec::new();
         let mut has_same = false;
         let mut has_different = false;

@@ -119,7 +119,7 @@ impl DiffKind {
         }
         let (Some(a), Some(b)) = (a.get("body"), b.get("body")) else { return DiffKind::Order };
         let mut sorted_bodies = [a.clone(), b.clone()];
-        for body in sorted_bodies.iter_mut() {
+        for body in &mut sorted_bodies {
             sort_recursively(body);
         }
         if sorted_bodies[0] == sorted_bodies[1] || !is_same("src") || !is_same("dst") {

@@ -21,7 +21,7 @@ pub(super) fn list_tried_steps(planned: &PlannedRun, driver: &Driver, summary: &
         add_rare_requests(&mut coverage, planned, driver);
     }
 
-    let effects = Vec::from_iter(summary.faults.iter().zip(fault_effects(summary, &planned.scenario)));
+    let effects: Vec<_> = summary.faults.iter().zip(fault_effects(summary, &planned.scenario)).collect();
     for fired in driver.fired() {
         let is_tried = match (&fired.pair, fired.label.map(|label| &planned.trials[label])) {
             (Some(pair), _) => coverage.entry(&pair.task, to_fault(pair), &pair.step),

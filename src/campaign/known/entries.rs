@@ -28,9 +28,9 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
     #[cfg(unix)]
     kinds.extend(crate::process::ViolationKind::IDS.iter().map(|id| (*id).to_owned()));
     kinds.retain(|kind| kind != ProblemKind::Check.id());
-    let checks = Vec::from_iter(deployment.checks.keys().map(String::as_str));
+    let checks: Vec<_> = deployment.checks.keys().map(String::as_str).collect();
     let titles = kinds.iter().map(|kind| problem_title(kind));
-    let names = Vec::from_iter(checks.iter().copied().chain(titles));
+    let names: Vec<_> = checks.iter().copied().chain(titles).collect();
 
     for (index, KnownFailure { failure, requests, role, .. }) in deployment.known.iter().enumerate() {
         let is_check = checks.contains(&to_check_name(failure));
@@ -165,7 +165,7 @@ pub(crate) fn format_entry(subject: Subject, cause: &Cause, faults: &BTreeSet<Fa
     {
         entry += &format!("role = {}\n", json!(role));
     }
-    let requests = BTreeSet::from_iter(cause.wrong_writes.iter().map(|writes| writes.request.as_str()));
+    let requests: BTreeSet<_> = cause.wrong_writes.iter().map(|writes| writes.request.as_str()).collect();
     if requests.iter().any(|request| !request.is_empty()) {
         entry += &format!("requests = {}\n", format_list(requests));
     }
@@ -177,19 +177,19 @@ pub(crate) fn format_entry(subject: Subject, cause: &Cause, faults: &BTreeSet<Fa
 }
 
 fn format_list<'a>(items: impl IntoIterator<Item = &'a str>) -> String {
-    format!("[{}]", Vec::from_iter(items.into_iter().map(|item| json!(item).to_string())).join(", "))
+    format!("[{}]", items.into_iter().map(|item| json!(item).to_string()).collect::<Vec<_>>().join(", "))
 }
 
 /// Returns the `text` of a new entry: the symptoms of its writes, the line of its log, or its identity.
 fn choose_text(deployment: &Deployment, cause: &Cause, faults: &BTreeSet<FaultGroup>) -> Option<String> {
-    let mut symptoms = IndexSet::from_iter(cause.wrong_writes.iter().map(|writes| writes.symptom));
+    let mut symptoms: IndexSet<_> = cause.wrong_writes.iter().map(|writes| writes.symptom).collect();
     // Chance decides which change a fault undoes. Without a fault, each symptom has a cause of its own.
     let undone = list_undone_symptoms(deployment, &cause.title);
     if !faults.is_empty() && undone.iter().any(|symptom| symptoms.contains(symptom)) {
         symptoms = undone.iter().copied().chain(symptoms).collect();
     }
     if !symptoms.is_empty() {
-        return Some(Vec::from_iter(symptoms).join("|"));
+        return Some(symptoms.into_iter().collect::<Vec<_>>().join("|"));
     }
 
     let line = if is_forbidden_line(&cause.kind) {
@@ -206,8 +206,8 @@ fn choose_text(deployment: &Deployment, cause: &Cause, faults: &BTreeSet<FaultGr
 fn to_pattern(line: &str) -> Option<String> {
     let may_differ = |word: &str| word.contains(|c: char| c.is_ascii_digit() || c == '*');
     let is_constant = |word: &&str| !may_differ(word) && word.contains(char::is_alphabetic);
-    let words = Vec::from_iter(line.split(' '));
+    let words: Vec<_> = line.split(' ').collect();
     let span = words.iter().position(is_constant)?..=words.iter().rposition(is_constant)?;
     let to_part = |word: &&str| if may_differ(word) { r"\S+".to_owned() } else { regex_lite::escape(word) };
-    Some(Vec::from_iter(words[span].iter().map(to_part)).join(" "))
+    Some(words[span].iter().map(to_part).collect::<Vec<_>>().join(" "))
 }

@@ -61,7 +61,7 @@ impl Search<'_> {
             return false;
         }
 
-        let all = Vec::from_iter(0..anchors.len());
+        let all: Vec<_> = (0..anchors.len()).collect();
         let mut groups = vec![all.clone()];
         if (2..=MAX_MOVED_ALONE).contains(&anchors.len()) {
             groups.extend(all.iter().map(|index| vec![*index]));
@@ -130,7 +130,7 @@ fn run_at(
     moved: &[usize],
     position: u32,
 ) -> (Trial, Vec<Option<u32>>) {
-    let mut aims = Vec::from_iter(anchors.iter().map(|saved| (saved, saved.to_anchor())));
+    let mut aims: Vec<_> = anchors.iter().map(|saved| (saved, saved.to_anchor())).collect();
     for index in moved {
         aims[*index].1 = Anchor { step: None, number: position, ..anchors[*index].to_anchor() };
     }

@@ -83,7 +83,7 @@ impl AnsweredRun {
 /// lacks requests that have failed there. A smaller output than all of those runs have is a real loss.
 fn lacks_load(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary, successes: &[usize]) -> bool {
     let listed_count = scenario.operations.as_ref().map_or(0, Vec::len);
-    let failed = Vec::from_iter((0..listed_count).filter(|index| successes.binary_search(index).is_err()));
+    let failed: Vec<_> = (0..listed_count).filter(|index| successes.binary_search(index).is_err()).collect();
     if summary.problems.len() > 1 || !may_depend_on_load(summary) || failed.is_empty() {
         return false;
     }

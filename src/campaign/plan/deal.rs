@@ -85,10 +85,10 @@ impl Deal {
     pub(super) fn with_broad_start(mut self) -> Deal {
         let count_before =
             |place: usize| self.0[..place].iter().filter(|other| **other == self.0[place]).count();
-        let counts = Vec::from_iter((0..self.0.len()).map(count_before));
+        let counts: Vec<_> = (0..self.0.len()).map(count_before).collect();
         let Some(third) = counts.iter().position(|count| *count == 2) else { return self };
 
-        let mut later = Vec::from_iter(self.0.drain(third..).zip(&counts[third..]));
+        let mut later: Vec<_> = self.0.drain(third..).zip(&counts[third..]).collect();
         later.sort_by_key(|(_, count)| **count > 0);
         self.0.extend(later.into_iter().map(|(strategy, _)| strategy));
         self
@@ -145,7 +145,7 @@ mod tests {
             .flat_map(|seed| (0..3).map(move |in_cycle| Turn { seed, number: 0, in_cycle }));
         let items =
             turns.flat_map(|turn| (0..10).map(move |offset| (turn.find_start(120, 10) + offset) % 120));
-        BTreeSet::from_iter(items).len()
+        items.into_iter().collect::<BTreeSet<_>>().len()
     }
 
     #[test]

@@ -294,7 +294,7 @@ mod tests {
         let served = list_for_system("roles.db.run = 'db'\nclients = { run = 'client', requests = 'load' }");
         assert!(alone.contains(&CrashInSync), "{alone:?}");
         assert_eq!(
-            Vec::from_iter(served.into_iter().filter(|kind| !alone.contains(kind))),
+            served.into_iter().filter(|kind| !alone.contains(kind)).collect::<Vec<_>>(),
             [Partition, PauseClients, Reset, Split, OneClient, LongOutage]
         );
     }

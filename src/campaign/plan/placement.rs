@@ -76,9 +76,9 @@ pub(in crate::campaign) fn place_around_faults(
     // The others are spread evenly, and begin at once, so that the first fault finds something to lose.
     let count = (operations.len() - near_faults.len()) as u64;
     let gap_nanos = (load_end.since(start).as_nanos() / count.max(1)).max(1);
-    let mut times = Vec::from_iter(
-        (0..count).map(|index| start + Span::from_nanos(index * gap_nanos + stream.below(gap_nanos))),
-    );
+    let mut times: Vec<_> = (0..count)
+        .map(|index| start + Span::from_nanos(index * gap_nanos + stream.below(gap_nanos)))
+        .collect();
     with_ranges.gather_batches(times.iter_mut());
 
     times.extend(near_faults);

@@ -202,7 +202,7 @@ impl<'a> Planner<'a> {
     /// Returns what the hunt leaves out because of what it has measured, apart from whole strategies.
     pub(super) fn list_untried(&self) -> Vec<NotTried> {
         let to_entry = |kind: &NemesisKind| NotTried::new(kinds::name_of(*kind), "the system used only UDP");
-        let mut entries = Vec::from_iter(self.needless_kinds.iter().map(to_entry));
+        let mut entries: Vec<_> = self.needless_kinds.iter().map(to_entry).collect();
         let mut steps = self.measured.calm.tasks.iter().flat_map(|task| &task.steps);
         let changes_files = steps.any(|(step, _)| matches!(step.event, StepEvent::Change(_)));
         if changes_files && self.given.nodes.system_file().is_none() {
@@ -473,7 +473,7 @@ fn list_arrivals(tasks: &[UsualTask]) -> impl Iterator<Item = Arrival> {
 
 /// Returns the kinds of TCP that the hunt would draw by default, if the system has used only UDP.
 fn list_needless_kinds(hunt: &Hunt<'_>, given: &Settings, tasks: &[UsualTask]) -> Vec<NemesisKind> {
-    let transports = Vec::from_iter(list_arrivals(tasks).map(|arrival| arrival.transport));
+    let transports: Vec<_> = list_arrivals(tasks).map(|arrival| arrival.transport).collect();
     let is_only_udp =
         !transports.is_empty() && transports.iter().all(|transport| *transport == Transport::Datagram);
     let is_chosen = !hunt.named_kinds.iter().all(kinds::is_strategy)

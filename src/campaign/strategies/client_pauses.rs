@@ -45,8 +45,8 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
         Refusal::System("the hunt lacks that kind"),
     )?;
     let timeout = planner.largest().timeout;
-    let pauses =
-        Vec::from_iter(planner.measured.calm.tasks.iter().flat_map(|task| list_pauses(task, timeout)));
+    let pauses: Vec<_> =
+        planner.measured.calm.tasks.iter().flat_map(|task| list_pauses(task, timeout)).collect();
     let Some(longest) = pauses.iter().map(|(_, lasts)| *lasts).max() else {
         return Err(Refusal::System("no client works in the middle of a write"));
     };

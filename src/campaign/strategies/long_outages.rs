@@ -105,8 +105,8 @@ impl Strategy for LongOutages {
 
         // Many links of servers are unused, and the run has only one fault. So a partition isolates a server.
         let scope = run.to_scope();
-        let nodes =
-            Vec::from_iter(run.scenario.members().iter().filter(|node| !scope.peers_of(*node).is_empty()));
+        let nodes: Vec<_> =
+            run.scenario.members().iter().filter(|node| !scope.peers_of(*node).is_empty()).collect();
         let stream = &mut Key::new(turn.seed, "isolated").stream();
         for fault in &mut faults {
             let is_cut = matches!(fault.fault, FaultKind::Partition(_) | FaultKind::Cut { .. });
@@ -117,7 +117,7 @@ impl Strategy for LongOutages {
             if let FaultKind::Kill(absent) | FaultKind::Pause(absent) = &mut fault.fault
                 && run.scenario.members().iter().all(|node| absent.contains(node))
             {
-                *absent = NodeSet::from_nodes([stream.pick_one(&Vec::from_iter(absent.iter()))]);
+                *absent = NodeSet::from_nodes([stream.pick_one(&absent.iter().collect::<Vec<_>>())]);
             }
         }
         run.replace_nemesis(faults);

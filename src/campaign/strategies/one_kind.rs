@@ -31,9 +31,10 @@ struct OneKind {
 
 pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let kinds = &planner.basis.kinds;
-    let mut all = Vec::from_iter(kinds.iter().copied().filter(|kind| is_requested(*kind) && kinds.len() > 1));
+    let mut all: Vec<_> =
+        kinds.iter().copied().filter(|kind| is_requested(*kind) && kinds.len() > 1).collect();
     all.extend(SUBTLE_KINDS.into_iter().filter(|kind| kinds.contains(kind)));
-    let promising = Vec::from_iter(all.iter().copied().filter(|kind| planner.can_touch(*kind)));
+    let promising: Vec<_> = all.iter().copied().filter(|kind| planner.can_touch(*kind)).collect();
     require(
         !promising.is_empty(),
         Refusal::System("the calibration has seen nothing that its kinds could touch"),

@@ -54,8 +54,8 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     planner.require_scripts()?;
 
     let unit = planner.basis.unit;
-    let mut effects =
-        Vec::from_iter(outages.iter().map(|outage| (Effect::Absence(*outage), scale(unit, OUTAGE_UNITS))));
+    let mut effects: Vec<_> =
+        outages.iter().map(|outage| (Effect::Absence(*outage), scale(unit, OUTAGE_UNITS))).collect();
     if planner.basis.kinds.contains(&NemesisKind::Reset) {
         effects.push((Effect::Reset, scale(unit, OUTAGE_UNITS)));
     }
@@ -122,7 +122,7 @@ impl Strategy for Restarts {
                 to_interruption(&task.name, index, turn.seed / SEEDS_PER_CYCLE),
             ],
         };
-        let mut rounds = Vec::from_iter(tasks.iter().map(|task| to_round(task, 0)));
+        let mut rounds: Vec<_> = tasks.iter().map(|task| to_round(task, 0)).collect();
         for index in 0..count {
             let index = number.wrapping_mul(count).wrapping_add(index);
             rounds.extend(tasks.iter().map(|task| to_round(task, index)));

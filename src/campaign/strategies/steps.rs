@@ -90,7 +90,7 @@ impl Sweep {
         let (mut outages, mut others): (Vec<Pair>, Vec<Pair>) =
             all.into_iter().partition(|pair| pair.fault.is_outage());
         // What survives there is drawn, and most bugs of storage are there, so these have two turns.
-        outages.extend(Vec::from_iter(outages.iter().copied().filter(|pair| pair.uses_disk)));
+        outages.extend(outages.iter().copied().filter(|pair| pair.uses_disk).collect::<Vec<_>>());
         let stream = &mut Key::new(0, "pairs").stream();
         stream.shuffle(&mut outages);
         stream.shuffle(&mut others);
@@ -164,7 +164,7 @@ impl Sweep {
         let take = |pairs: &[Pair], share_count: usize| {
             let count = pairs.len().div_ceil(self.share_count as usize);
             let from_start = pairs.iter().copied().cycle().skip(turn.find_start(pairs.len(), count));
-            Vec::from_iter(from_start.take(count * share_count))
+            from_start.take(count * share_count).collect::<Vec<_>>()
         };
         let mut own = take(&self.others, 2);
         let spare = own.split_off(own.len() / 2);
@@ -228,9 +228,12 @@ impl Sweep {
     /// Returns the script for work that only some requests cause, such as a compaction.
     /// No usual task has its steps.
     fn draw_rare_outages(&self, run: &PlannedRun, unit: Span, stream: &mut Stream) -> Option<Script> {
-        let outages = Vec::from_iter(
-            self.absences.iter().copied().filter(|absence| matches!(absence, Absence::Kill | Absence::Crash)),
-        );
+        let outages: Vec<_> = self
+            .absences
+            .iter()
+            .copied()
+            .filter(|absence| matches!(absence, Absence::Kill | Absence::Crash))
+            .collect();
         if outages.is_empty() || !run.nodes.has_disks() {
             return None;
         }

@@ -75,7 +75,7 @@ fn deal_kinds(kinds: &[NemesisKind], number: u64) -> Vec<NemesisKind> {
 
     let hand_count = SWARMS_PER_DEAL as usize;
     let place = (number % SWARMS_PER_DEAL) as usize;
-    let mut hand = Vec::from_iter(cheap.into_iter().skip(place).step_by(hand_count));
+    let mut hand: Vec<_> = cheap.into_iter().skip(place).step_by(hand_count).collect();
     if has_restarts(number) {
         hand.extend(costly.into_iter().skip(place).step_by(hand_count - 1));
         // A slow sync lengthens the time in which an outage does harm.

@@ -32,7 +32,7 @@ pub(super) enum Omission {
 /// Lists what an exploration left out.
 pub(super) fn list(scope: &ExploreScope<'_>, results: &ExploreResults) -> Vec<Omission> {
     let ExploreScope { loaded, base, bounds, shard, engines, interrupt } = scope;
-    let mut omissions = Vec::from_iter(shard.map(|_| Omission::OtherShards));
+    let mut omissions: Vec<_> = shard.map(|_| Omission::OtherShards).into_iter().collect();
     let has_outages = bounds.kinds.iter().any(|kind| [Kind::Crash, Kind::Wipe, Kind::Pause].contains(kind));
     if has_outages
         && let Some(engine) = engines.iter().find(|engine| **engine < FIRST_ENGINE_WITH_DISK_POINTS)

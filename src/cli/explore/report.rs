@@ -173,7 +173,7 @@ fn format_text(
         format_conclusion(scope, results, Wording::Deviations)
     );
     let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
-    for remaining_runs in remaining_runs.iter() {
+    for remaining_runs in &remaining_runs {
         row("missing", remaining_runs);
     }
     write_bounds(scope, &mut row);

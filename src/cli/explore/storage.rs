@@ -103,7 +103,7 @@ impl StoredPart {
     }
 
     pub(super) fn add_to(&self, results: &mut ExploreResults, deviations: u32) {
-        for runs in self.runs.iter() {
+        for runs in &self.runs {
             results.add(deviations, runs.clone());
         }
     }

@@ -66,7 +66,7 @@ pub(super) fn inline_graph(
     let network = links::read(&file.text, count, &LatencyChoice { column: latency, unit })
         .map_err(|error| file.to_failure(&error))?;
     let guess = network.guess.map(|guess| format!("{}; {advice}", file.format_note(&guess)));
-    for guess in guess.iter() {
+    for guess in &guess {
         print_once(format!("note: {guess}"));
     }
     file.print_notes(&network.notes);

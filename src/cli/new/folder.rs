@@ -49,7 +49,7 @@ pub(super) fn write_new_files<'a>(files: impl Iterator<Item = (PathBuf, &'a str)
     }
     for (index, (path, text)) in files.iter().enumerate() {
         write_file(path, text).map_err(|error| {
-            for (written, _) in files[..=index].iter() {
+            for (written, _) in &files[..=index] {
                 _ = std::fs::remove_file(written);
             }
             Failure::file(path, &error)

@@ -62,9 +62,9 @@ pub(super) fn run(
 /// Writes the bytes as they are, unless a terminal or the log of a CI would obey them.
 fn write_stdout(bytes: &[u8], terminal: Terminal, out: &mut dyn Write) -> Result<(), Failure> {
     let text = String::from_utf8_lossy(bytes);
-    let escape_line = |line: &str| Vec::from_iter(line.split('\t').map(printable)).join("\t");
+    let escape_line = |line: &str| line.split('\t').map(printable).collect::<Vec<_>>().join("\t");
     let escaped = if terminal.is_interactive {
-        Vec::from_iter(text.split('\n').map(escape_line)).join("\n")
+        text.split('\n').map(escape_line).collect::<Vec<_>>().join("\n")
     } else {
         escape_commands(&text).to_string()
     };
@@ -80,7 +80,7 @@ fn parse_moment(text: &str, loaded: &LoadedScenario<'_>) -> Result<(NodeId, Time
     let node = loaded.labels.find(name).filter(|node| members.contains(*node)).ok_or_else(|| {
         to_failure(format!(
             "the run has no node {name}; it has {}",
-            abbreviate_nodes(&Vec::from_iter(members.iter()))
+            abbreviate_nodes(&members.iter().collect::<Vec<_>>())
         ))
     })?;
     Ok((node, Time::ZERO + time.parse::<Span>().map_err(|error| to_failure(error.to_string()))?))

@@ -122,8 +122,8 @@ impl VirtualTest<'_> {
 
     /// Returns the rows with the saved file, and with the commands that run the failure again.
     pub(super) fn list_commands(&self, report: &Report<'_>, saved_path: Option<&Path>) -> Vec<Row> {
-        let mut rows =
-            Vec::from_iter(saved_path.map(|path| Row::command("saved", &from_os(path.as_os_str()))));
+        let mut rows: Vec<_> =
+            saved_path.map(|path| Row::command("saved", &from_os(path.as_os_str()))).into_iter().collect();
         rows.push(Row::command("rerun", &replay_command(self.loaded.subject(), report.seed())));
         rows.extend(saved_path.map(|path| regress::pointer_row(path, self.loaded.protocol().arguments())));
         rows

@@ -199,7 +199,7 @@ impl RealTimeTest<'_> {
             judgement.verdict = Verdict::Unknown;
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));
         }
-        for copy_counter in copy_counter.iter() {
+        for copy_counter in &copy_counter {
             copy_counter.add_figures(&mut judgement);
         }
         judgement.set_programs(incidents);

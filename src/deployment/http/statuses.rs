@@ -24,7 +24,7 @@ impl TryFrom<Value> for Statuses {
 
     fn try_from(value: Value) -> Result<Statuses, &'static str> {
         let items = value.as_array().map_or(std::slice::from_ref(&value), Vec::as_slice);
-        let patterns = Vec::from_iter(items.iter().map(|item| to_text(item).to_ascii_lowercase()));
+        let patterns: Vec<_> = items.iter().map(|item| to_text(item).to_ascii_lowercase()).collect();
         let is_valid = |pattern: &String| {
             matches!(pattern.as_bytes(), [b'2'..=b'5', b'x', b'x'] | [b'2'..=b'5', b'0'..=b'9', b'0'..=b'9'])
         };

@@ -22,7 +22,7 @@ pub(crate) struct Flow {
 impl Flow {
     /// Returns the `type` of its requests.
     pub(crate) fn kind(&self) -> String {
-        Vec::from_iter(self.steps.iter().map(RequestTemplate::kind)).join(KIND_SEPARATOR)
+        self.steps.iter().map(RequestTemplate::kind).collect::<Vec<_>>().join(KIND_SEPARATOR)
     }
 
     /// Returns whether a path or a body has the variable.

@@ -169,7 +169,7 @@ impl Deployment {
     }
 
     fn validate_layout(&self, check: &Check, path: &str) -> Validation {
-        let names = Vec::from_iter(check.request().into_iter().flat_map(RequestTemplate::names));
+        let names: Vec<_> = check.request().into_iter().flat_map(RequestTemplate::names).collect();
         let is_compared = check.equal && check.request().is_some();
         if let Some(ids) = &check.layout.ids {
             let path = format!("{path}.ids");
@@ -235,7 +235,7 @@ impl Deployment {
             flow.steps.iter().any(RequestTemplate::is_write)
                 && (flow.uses(Variable::Id) || clients.has_in_headers(Variable::Id))
         };
-        let writes = Vec::from_iter(clients.send.iter().filter(is_write));
+        let writes: Vec<_> = clients.send.iter().filter(is_write).collect();
         require(
             !writes.is_empty(),
             path,
@@ -251,8 +251,8 @@ impl Deployment {
         };
 
         let steps = writes.iter().flat_map(|flow| &flow.steps).filter(|step| step.is_write());
-        let kinds = Vec::from_iter(steps.map(RequestTemplate::kind));
-        let kinds = Vec::from_iter(kinds.iter().map(String::as_str));
+        let kinds: Vec<_> = steps.map(RequestTemplate::kind).collect();
+        let kinds: Vec<_> = kinds.iter().map(String::as_str).collect();
         let is_known = |kind: &str| {
             kinds.contains(&kind) || kind.split(KIND_SEPARATOR).all(|step| kinds.contains(&step))
         };

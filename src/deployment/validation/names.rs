@@ -104,7 +104,7 @@ impl<'a> Resolver<'a> {
             let Some(value) = (self.find_option)(name).or(environment.get(name).map(Scalar::to_string))
             else {
                 let known = RESERVED_NAMES.into_iter().chain(kept.iter().copied());
-                let known = Vec::from_iter(known.chain(environment.keys().map(String::as_str)));
+                let known: Vec<_> = known.chain(environment.keys().map(String::as_str)).collect();
                 let text = format!(
                     "unknown variable ${shown}; this template has ${}. Let `login` or an earlier request of the flow keep it, or set it in [env] or with --env. Write ${{ID}} before a letter, and $$ for a dollar sign",
                     known.join(", $")

@@ -72,7 +72,7 @@ impl<'a> Call<'a> {
             .filter(|word| !word.is_empty())
             .collect();
         if self.protocol != Protocol::Sql {
-            return Vec::from_iter(words.get(1).copied());
+            return words.get(1).copied().into_iter().collect::<Vec<_>>();
         }
         let is_before_table =
             |word: &str| ["from", "into", "update", "join"].iter().any(|key| word.eq_ignore_ascii_case(key));

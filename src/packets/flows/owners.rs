@@ -250,7 +250,7 @@ impl<'a> Finder<'_, 'a> {
     fn find_task(&self, node: NodeId, call: &Call<'_>, purpose: &str) -> Option<usize> {
         let tasks = self.tasks.get(&node)?;
         let recent = |task: &Task<'_>| {
-            Vec::from_iter(task.calls.iter().rev().take(RECENT_CALLS).map(|index| &self.calls[*index]))
+            task.calls.iter().rev().take(RECENT_CALLS).map(|index| &self.calls[*index]).collect::<Vec<_>>()
         };
         if call.request.is_none() {
             // In an unknown protocol, a response may have several segments.

@@ -111,7 +111,7 @@ impl<'a> Steps<'a> {
         for flow in &suspects.related {
             let mut calls = self.list_calls(*flow);
             let forwarded: Vec<_> = calls.extract_if(.., |(need, _)| *need == Need::Forwards).collect();
-            let all = Vec::from_iter(calls.iter().map(|(_, call)| *call));
+            let all: Vec<_> = calls.iter().map(|(_, call)| *call).collect();
             if self.take(&all, max_rows) {
                 forwards.extend(forwarded);
             } else if suspects.related.first() == Some(flow) {
@@ -129,11 +129,11 @@ impl<'a> Steps<'a> {
             let start = calls.len().saturating_sub(CALLS_OF_WITNESS);
             let root = calls[..start].iter().rfind(|(_, call)| self.flows.owners[*call].parent.is_none());
             self.take(
-                &Vec::from_iter(root.into_iter().chain(&calls[start..]).map(|(_, call)| *call)),
+                &root.into_iter().chain(&calls[start..]).map(|(_, call)| *call).collect::<Vec<_>>(),
                 max_rows,
             );
         }
-        self.take(&Vec::from_iter(forwards.into_iter().map(|(_, call)| call)), max_rows);
+        self.take(&forwards.into_iter().map(|(_, call)| call).collect::<Vec<_>>(), max_rows);
     }
 
     /// Adds all of these calls if they fit. Returns whether they do.

@@ -132,7 +132,7 @@ pub(super) fn find_suspects(flows: &Flows<'_>, analysis: &Analysis<'_>) -> Suspe
     }
     suspects.related = chooser.find_related(&suspects);
     if suspects.witnesses.is_empty() && focus.is_check {
-        suspects.witnesses = Vec::from_iter(chooser.find_witness(&suspects));
+        suspects.witnesses = chooser.find_witness(&suspects).into_iter().collect::<Vec<_>>();
     }
     suspects
 }
@@ -279,7 +279,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
         }
         pairs.dedup();
 
-        let active = Vec::from_iter(self.list_active());
+        let active: Vec<_> = self.list_active().collect();
         let mut write_counts: IndexMap<&str, usize> = IndexMap::default();
         for write in active.iter().flat_map(|(_, profile)| &profile.writes) {
             *write_counts.entry(write).or_default() += 1;
@@ -404,7 +404,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
             };
             related.extend(self.profiles.iter().find(|(_, profile)| is_next(profile)).map(|(flow, _)| *flow));
         }
-        Vec::from_iter(related)
+        related.into_iter().collect()
     }
 
     /// Returns the flows that have to do with the main ones. A flow may be listed with several signs.

@@ -88,7 +88,7 @@ impl Steps<'_> {
         let mut commands = IndexSet::default();
         let texts = hidden.iter().map(|index| self.flows.calls[*index].request_text());
         let examples = texts.filter(|text| commands.insert(text.split(' ').next())).take(MAX_OTHER_COMMANDS);
-        let mut named = Vec::from_iter(examples.map(|text| truncate_chars(text, START_CHARS).into_owned()));
+        let mut named: Vec<_> = examples.map(|text| truncate_chars(text, START_CHARS).into_owned()).collect();
         if named.len() < hidden.len() {
             named.push(format!("{} more", hidden.len() - named.len()));
         }

@@ -29,13 +29,13 @@ impl Cookies {
 
     /// Returns the header Cookie for a path. `own` is that of the system file, whose names take precedence.
     pub(super) fn to_header(&self, path: &str, own: Option<&str>) -> Option<String> {
-        let own_cookies = Vec::from_iter(Cookie::split_parse(own.unwrap_or_default()).flatten());
+        let own_cookies: Vec<_> = Cookie::split_parse(own.unwrap_or_default()).flatten().collect();
         let mut cookies = self.0.matches(&to_url(without_query(path)));
         cookies.retain(|cookie| own_cookies.iter().all(|other| other.name() != cookie.name()));
         // The library leaves the order of section 5.4 to its caller.
         cookies.sort_by_key(|cookie| Reverse(cookie.path.len()));
 
-        let mut pairs = Vec::from_iter(own.map(str::to_owned));
+        let mut pairs: Vec<_> = own.map(str::to_owned).into_iter().collect();
         pairs.extend(cookies.iter().map(|cookie| format!("{}={}", cookie.name(), cookie.value())));
         if pairs.is_empty() { None } else { Some(pairs.join("; ")) }
     }
@@ -56,7 +56,7 @@ fn find_expiry(line: &str) -> Option<OffsetDateTime> {
     let (_, date) = attributes.find(|(name, _)| name.trim().eq_ignore_ascii_case("expires"))?;
     // The day of the week and the zone do not count (section 5.1.1).
     let words = date.trim_start_matches(|c: char| !c.is_ascii_digit()).split([' ', '-']).take(4);
-    OffsetDateTime::parse(&format!("{} GMT", Vec::from_iter(words).join(" ")), &Rfc2822).ok()
+    OffsetDateTime::parse(&format!("{} GMT", words.into_iter().collect::<Vec<_>>().join(" ")), &Rfc2822).ok()
 }
 
 #[cfg(test)]

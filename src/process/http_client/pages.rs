@@ -203,6 +203,6 @@ fn has_name(text: &str, name: &str) -> bool {
 /// Removes the parameters with `$NEXT` from a path, because servers refuse an empty cursor.
 fn without_cursor(path: &str) -> String {
     let Some((start, query)) = path.split_once('?') else { return path.to_owned() };
-    let others = Vec::from_iter(query.split('&').filter(|parameter| !has_name(parameter, NEXT)));
+    let others: Vec<_> = query.split('&').filter(|parameter| !has_name(parameter, NEXT)).collect();
     if others.is_empty() { start.to_owned() } else { format!("{start}?{}", others.join("&")) }
 }

@@ -81,7 +81,7 @@ impl Response {
             SelectorKind::Header(name) => self.list_headers(name).map(Value::from).collect(),
             SelectorKind::Cookie(name) => {
                 let last = self.list_cookies().filter(|cookie| cookie.name() == name).last();
-                Vec::from_iter(last.map(|cookie| decode_cookie(cookie.value())))
+                last.map(|cookie| decode_cookie(cookie.value())).into_iter().collect::<Vec<_>>()
             }
             SelectorKind::Regex(_)
                 if self.find_header("content-type").map(Syntax::of_content_type) == Some(Syntax::Xml) =>
@@ -358,7 +358,7 @@ mod tests {
 
     #[test]
     fn different_bytes_give_different_texts() {
-        let texts = std::collections::BTreeSet::from_iter((0..=255).map(|byte| to_lossless_text(&[byte])));
+        let texts: std::collections::BTreeSet<_> = (0..=255).map(|byte| to_lossless_text(&[byte])).collect();
         assert_eq!(texts.len(), 256);
     }
 

@@ -39,12 +39,12 @@ impl Runner<'_> {
                 TransitionKind::Begin => self.begin_fault(index, now),
                 TransitionKind::End => self.end_fault(index, now)?,
                 TransitionKind::Stop => {
-                    for node in self.targets(index).iter() {
+                    for node in &self.targets(index) {
                         self.pause(*node, now);
                     }
                 }
                 TransitionKind::Run => {
-                    for node in self.targets(index).iter() {
+                    for node in &self.targets(index) {
                         self.resume(*node, now);
                     }
                 }
@@ -180,7 +180,7 @@ impl Runner<'_> {
         host.incarnation += 1;
         self.counters.crashes += 1;
         // If a restarted node is killed again before it answers `init`, the inputs buffered for it are lost.
-        for input in self.backlogs.close_queue(node).iter() {
+        for input in &self.backlogs.close_queue(node) {
             self.drop_input(input, Cause::Down);
         }
     }

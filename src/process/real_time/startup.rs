@@ -43,7 +43,7 @@ impl Runner<'_> {
         }
         if self.judge.tells_topology() {
             shuffled_nodes.retain(|node| self.host(*node).stage == StartupStage::AwaitsTopology);
-            for node in shuffled_nodes.iter() {
+            for node in &shuffled_nodes {
                 self.send_topology(*node);
             }
             self.wait_for_answers(&shuffled_nodes, StartupRound::Topology, interrupt)?;
@@ -52,7 +52,7 @@ impl Runner<'_> {
         for host in &mut self.hosts {
             host.cpu_samples.clear();
         }
-        for node in shuffled_nodes.iter() {
+        for node in &shuffled_nodes {
             self.sample_cpu(*node);
         }
         Ok(())

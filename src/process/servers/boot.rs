@@ -81,7 +81,7 @@ impl Servers {
     /// Returns the setup for the scenario. If the servers are not ready, it is empty.
     fn end_boot(&mut self, boot_time: Span, mut setup: Setup<ExternalNode>) -> Setup<ExternalNode> {
         if let Some(disks) = &self.site.machines.disks {
-            for node in self.readiness.first_nodes.iter() {
+            for node in &self.readiness.first_nodes {
                 disks.end_syncs_of(*node);
             }
         }

@@ -82,7 +82,13 @@ impl Checks {
             match self.judge_listing(site, name, check, listing, history, grace) {
                 Ok(own_doubt) => doubt = doubt.or(own_doubt).or(listing.doubt.clone()),
                 Err(objection) => {
-                    let own = to_failure(site, name, check, objection, Vec::from_iter(listing.node));
+                    let own = to_failure(
+                        site,
+                        name,
+                        check,
+                        objection,
+                        listing.node.into_iter().collect::<Vec<_>>(),
+                    );
                     match &mut failure {
                         // A known failure of one node must not hide what is wrong at another.
                         Some(first) if !first.wrong_writes.is_empty() => {
@@ -244,7 +250,7 @@ impl Checks {
                 "all its writes were deleted again, so an empty listing would pass; also send one that stays";
             return Ok(Some(format!("may prove nothing: {words}")));
         }
-        let entries = Vec::from_iter(writes.iter().map(|write| &history[write.position]));
+        let entries: Vec<_> = writes.iter().map(|write| &history[write.position]).collect();
         let text = describe_missing_writes(site, &entries);
         if self.may_lack_writes(site, &entries) {
             Ok(Some(format!("may prove nothing: {}", printable(&text))))
@@ -330,7 +336,7 @@ fn list_own_writes(
     let finder = IdFinder::new(all.iter().map(|write| write.id.as_str()).collect());
     let counts = finder.count_listed(&listing.pages(), check.layout.ids.as_ref());
     let shown = all.iter().filter(|write| counts.contains_key(&*write.id));
-    let shown_kinds = IndexSet::from_iter(shown.map(|write| &write.kind));
+    let shown_kinds: IndexSet<_> = shown.map(|write| &write.kind).collect();
 
     let mut writes = all.clone();
     writes.retain(|write| {

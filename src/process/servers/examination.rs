@@ -180,7 +180,7 @@ impl<'a, 'c> Examiner<'a, 'c> {
     ) -> Result<Vec<Entry<Body, Body>>, Stopped> {
         let times =
             std::iter::successors(Some(self.now() + REQUEST_INTERVAL), |time| Some(*time + REQUEST_INTERVAL));
-        let targets = Vec::from_iter(times.zip(nodes.iter().copied()));
+        let targets: Vec<_> = times.zip(nodes.iter().copied()).collect();
         let entries = self.cluster.ask(request, self.run.judge.effect(request), &targets, timeout);
         if self.servers().site.duplicates.first_exit.is_some() {
             return Err(Stopped);

@@ -50,7 +50,7 @@ fn collect_texts(value: &Value, min_bytes: usize, words: &mut IndexSet<String>) 
     match value {
         Value::String(text) if text.len() >= min_bytes => _ = words.insert(text.to_lowercase()),
         Value::Array(items) => {
-            for item in items.iter() {
+            for item in items {
                 collect_texts(item, min_bytes, words);
             }
         }
@@ -79,7 +79,7 @@ fn join_fixed_words(text: &str, data_words: &IndexSet<String>) -> String {
         .map(to_singular)
         .filter(|word| VARIABLE_WORDS.split(' ').all(|variable| variable != word))
         .collect();
-    Vec::from_iter(words.into_iter().take(MAX_WORDS)).join(" ")
+    words.into_iter().take(MAX_WORDS).collect::<Vec<_>>().join(" ")
 }
 
 fn is_data(word: &str, data_words: &IndexSet<String>) -> bool {
@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn sentences_have_the_same_identity_only_if_they_differ_in_their_data() {
-        let data_words = IndexSet::from_iter(["ann", "bob"].map(str::to_owned));
+        let data_words: IndexSet<_> = ["ann", "bob"].into_iter().map(str::to_owned).collect();
         let mut identities = IndexSet::default();
         for sentences in FAILURES {
             let identity = to_identity(sentences[0], &data_words);

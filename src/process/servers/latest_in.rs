@@ -51,7 +51,7 @@ impl Registers<'_> {
     }
 
     fn judge_key(&self, key: &Option<Value>) -> Option<Objection> {
-        let writes = Vec::from_iter(self.writes.iter().filter(|write| write.key == *key));
+        let writes: Vec<_> = self.writes.iter().filter(|write| write.key == *key).collect();
         let Some(part) = self.parts.iter().find(|part| part.has_key(key)) else {
             return Some(Objection::Unclear {
                 text: format!("`{}` has no key that {} asks for", shorten(&writes[0].kind), self.listing),
@@ -60,10 +60,10 @@ impl Registers<'_> {
                 outlook: Outlook::Final,
             });
         };
-        let ids = IndexSet::from_iter(writes.iter().map(|write| write.id.as_str()));
-        let pages = Vec::from_iter(part.pages.iter().map(String::as_str));
+        let ids: IndexSet<_> = writes.iter().map(|write| write.id.as_str()).collect();
+        let pages: Vec<_> = part.pages.iter().map(String::as_str).collect();
         let counts = IdFinder::new(ids.clone()).count_listed(&pages, self.check.layout.ids.as_ref());
-        let found = Vec::from_iter(counts.keys().copied());
+        let found: Vec<_> = counts.keys().copied().collect();
         let for_key = key.as_ref().map(|key| format!(" for the key {}", shorten(&to_text(key))));
         let place = format!("{}{}", self.listing, for_key.unwrap_or_default());
         let find_write =
@@ -91,10 +91,10 @@ impl Registers<'_> {
         }
 
         let intern = |id: &str| ids.get_index_of(id).map(|index| index as u32);
-        let mut updates =
-            Vec::from_iter(writes.iter().flat_map(|write| self.to_updates(write, intern(&write.id))));
+        let mut updates: Vec<_> =
+            writes.iter().flat_map(|write| self.to_updates(write, intern(&write.id))).collect();
         updates.extend(self.list_removals(key, part, &writes));
-        let register = Vec::from_iter(updates.iter().map(|(_, update)| *update));
+        let register: Vec<_> = updates.iter().map(|(_, update)| *update).collect();
         if can_be_last_value(&register, found.first().and_then(|id| intern(id))) {
             return None;
         }
@@ -120,7 +120,7 @@ impl Registers<'_> {
                 format!("{} was acknowledged, but {place} has no id", last.unwrap_or_default()),
             ),
         };
-        let mut cited = Vec::from_iter(last.map(|(position, _)| *position));
+        let mut cited: Vec<_> = last.map(|(position, _)| *position).into_iter().collect();
         cited.extend(shown.map(|write| write.position).filter(|position| !cited.contains(position)));
         let lost = writes.iter().find(|write| cited.first() == Some(&write.position));
         let wrong_writes = lost.or(shown).map(|write| write.to_wrong(identity)).into_iter().collect();
@@ -156,10 +156,10 @@ impl Registers<'_> {
         writes: &[&Write],
     ) -> Vec<(usize, RegisterWrite)> {
         let to_request = |position: usize| HttpRequest::from_json(&self.history[position].request.text);
-        let own =
-            Vec::from_iter(writes.iter().map(|write| write.position).chain(part.read).filter_map(to_request));
+        let own: Vec<_> =
+            writes.iter().map(|write| write.position).chain(part.read).filter_map(to_request).collect();
         let steps = own.iter().flat_map(HttpRequest::steps);
-        let paths = IndexSet::from_iter(steps.map(|step| without_query(&step.path)));
+        let paths: IndexSet<_> = steps.map(|step| without_query(&step.path)).collect();
 
         let mut removals = Vec::new();
         for (position, entry) in self.history.iter().enumerate() {

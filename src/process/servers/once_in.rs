@@ -80,13 +80,12 @@ impl Comparison<'_> {
             Flaw::Repeated | Flaw::Unexpected => Outlook::Final,
         };
         let has_flaw = |other: &&Write| find_flaw(other, &counts) == Some(flaw);
-        let flawed = Vec::from_iter(writes.values().filter(has_flaw));
+        let flawed: Vec<_> = writes.values().filter(has_flaw).collect();
         let peer_fate = if flaw == Flaw::Returned { Fate::Deleted } else { Fate::Stored };
-        let peers = Vec::from_iter(
-            writes
-                .values()
-                .filter(|other| other.kind == write.kind && other.fate == peer_fate && !other.is_final),
-        );
+        let peers: Vec<_> = writes
+            .values()
+            .filter(|other| other.kind == write.kind && other.fate == peer_fate && !other.is_final)
+            .collect();
         let is_universal = peers.len() >= MIN_IDS_FOR_ADVICE && peers.iter().all(has_flaw);
         if is_universal {
             let word = if flaw == Flaw::Returned { "deleted" } else { "acknowledged" };
@@ -114,7 +113,7 @@ impl Comparison<'_> {
             text += &format!(". Make sure that `{ids}` selects one value in each record");
         }
         if flaw == Flaw::Lost {
-            let listed = Vec::from_iter(writes.values().filter(|other| counts.contains_key(&*other.id)));
+            let listed: Vec<_> = writes.values().filter(|other| counts.contains_key(&*other.id)).collect();
             if !self.has_faults && self.is_first_page(&listed, &flawed) {
                 text += &format!(". It has only {} records from one end of the run", listed.len());
                 return Some(Objection::Unclear { text, advice: self.advise_on_pages(), outlook });

@@ -96,7 +96,7 @@ impl Preparer<'_> {
             // Other runs wait meanwhile, since they need the same disk.
             let cancellation = Cancellation::new();
             let mut known = lock(&self.pool.preparations.disks);
-            let key = (node, Vec::from_iter(scenario.members().iter()), start_date);
+            let key = (node, scenario.members().iter().collect::<Vec<_>>(), start_date);
             let prepared = known.entry(key.clone()).or_insert_with(prepare).clone();
             if prepared.is_err() && cancellation.check().is_some() {
                 known.shift_remove(&key);

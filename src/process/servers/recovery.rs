@@ -93,7 +93,7 @@ pub(super) fn judge(ending: &Ending, baseline: &Baseline) -> Vec<Doubt> {
         if shortfalls.iter().all(|(_, severity)| *severity == Severity::Warning)
             && is_untested(ending, requests)
         {
-            let nodes = Vec::from_iter(requests.attempts.last().map(|last| last.node));
+            let nodes: Vec<_> = requests.attempts.last().map(|last| last.node).into_iter().collect();
             doubts.push(Doubt { symptom: Symptom::NeverServed(index), severity: Severity::Unknown, nodes });
             continue;
         }
@@ -115,7 +115,7 @@ pub(super) fn judge(ending: &Ending, baseline: &Baseline) -> Vec<Doubt> {
     }
 
     if ending.has_lasting_faults {
-        for doubt in doubts.iter_mut() {
+        for doubt in &mut doubts {
             doubt.severity = Severity::Warning;
         }
     }
@@ -163,12 +163,12 @@ impl Comparison<'_> {
     /// Returns the nodes that do worse than the best one. If that one does not serve, it is listed, too.
     fn list_shortfalls(&self) -> Vec<(NodeId, Severity)> {
         let last_of = |node: &NodeId| self.requests.find_decisive(*node);
-        let lasts = Vec::from_iter(self.answers.nodes.iter().filter_map(last_of));
+        let lasts: Vec<_> = self.answers.nodes.iter().filter_map(last_of).collect();
         let Some(best) = lasts.iter().map(|last| last.reply).min() else { return Vec::new() };
         let mut shortfalls = Vec::new();
 
         if best != Reply::Served {
-            let leaders = Vec::from_iter(lasts.iter().copied().filter(|last| last.reply == best));
+            let leaders: Vec<_> = lasts.iter().copied().filter(|last| last.reply == best).collect();
             if let Some(severity) = self.grade_role(&leaders) {
                 shortfalls.extend(leaders.iter().map(|last| (last.node, severity)));
             }
@@ -258,7 +258,7 @@ impl Comparison<'_> {
     /// Returns the reply of each node that never serves this type without faults, the best first.
     fn list_replies_of_followers(&self) -> Vec<Reply> {
         let to_reply = |habit| if let Habit::Never(reply) = habit { Some(reply) } else { None };
-        let mut replies = Vec::from_iter(self.list_habits().filter_map(to_reply));
+        let mut replies: Vec<_> = self.list_habits().filter_map(to_reply).collect();
         replies.sort_unstable();
         replies
     }

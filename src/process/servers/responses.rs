@@ -76,7 +76,7 @@ impl Clients {
         if site.deployment.clients.http.is_some()
             && let Some(SecretsLine { secrets }) = SecretsLine::parse(line)
         {
-            for secret in secrets.iter() {
+            for secret in &secrets {
                 site.run.secrets.add(secret);
             }
             return;
@@ -145,7 +145,7 @@ impl Clients {
                 let request = client.request.as_ref().map(|request| request.body.text.clone());
                 let logs = vec![
                     (format!("The stderr of {name} ends with"), log(client).unwrap_or_default()),
-                    (format!("The request of {name} was"), Vec::from_iter(request)),
+                    (format!("The request of {name} was"), request.into_iter().collect::<Vec<_>>()),
                 ];
                 let text = format!("at {}, the client {name} {words}", format_time(now));
                 site.report_with_logs(me, now, ViolationKind::BadClient, text, logs);

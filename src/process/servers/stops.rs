@@ -120,7 +120,7 @@ impl Servers {
             }
 
             shutdown.rounds.push(orphans.iter().map(|process| process.id).collect());
-            let ids = Vec::from_iter(orphans.iter().map(|process| process.id.to_string())).join(" ");
+            let ids = orphans.iter().map(|process| process.id.to_string()).collect::<Vec<_>>().join(" ");
             self.signal_processes(&ids, ctx);
         }
     }

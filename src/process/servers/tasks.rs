@@ -76,7 +76,7 @@ impl TaskEnd {
 
 fn to_last_lines(lines: &[Vec<u8>]) -> Vec<String> {
     let mut log = StderrLog::default();
-    for line in lines.iter() {
+    for line in lines {
         log.add(&[line, &b"\n"[..]].concat());
     }
     log.last_lines()

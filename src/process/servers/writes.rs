@@ -115,7 +115,7 @@ fn to_write(
 /// Returns the [`Write::kind`] of the requests with these types and methods.
 pub(super) fn to_write_kind(steps: &[(&str, &str)]) -> String {
     let kinds = steps.iter().filter(|(_, method)| is_write(method)).map(|(kind, _)| *kind);
-    Vec::from_iter(kinds).join(KIND_SEPARATOR)
+    kinds.into_iter().collect::<Vec<_>>().join(KIND_SEPARATOR)
 }
 
 impl Write {

@@ -38,13 +38,12 @@ pub(super) fn aim_final_requests(
     let down = scenario.permanently_down();
     let node = served.iter().copied().find(|node| !down.contains(*node)).unwrap_or(served[0]);
     let listed = scenario.system.iter().flat_map(|system| &system.final_requests);
-    let mut finals = Vec::from_iter(listed.map(|request| (node, request.0.clone())));
-    let reads = Vec::from_iter(
-        finals
-            .iter()
-            .map(|(_, request)| request.clone())
-            .filter(|request| deployment.find_reader(request).is_some()),
-    );
+    let mut finals: Vec<_> = listed.map(|request| (node, request.0.clone())).collect();
+    let reads: Vec<_> = finals
+        .iter()
+        .map(|(_, request)| request.clone())
+        .filter(|request| deployment.find_reader(request).is_some())
+        .collect();
     for other in
         served.iter().filter(|other| **other != node && !down.contains(**other)).take(MAX_FURTHER_READERS)
     {

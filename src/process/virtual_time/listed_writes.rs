@@ -129,8 +129,8 @@ impl ListedWrites {
             return self.checks.get(name).is_some_and(|kinds| kinds.all.contains(kind));
         }
 
-        let mut open =
-            Vec::from_iter(deployment.checks.iter().filter(|(_, check)| check.demand.is_about_writes()));
+        let mut open: Vec<_> =
+            deployment.checks.iter().filter(|(_, check)| check.demand.is_about_writes()).collect();
         if open.iter().any(|(_, check)| check.names(kind)) {
             return false;
         }

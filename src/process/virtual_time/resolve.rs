@@ -164,7 +164,7 @@ fn add_reads_of_checks(scenario: &mut Scenario, deployment: &Deployment) {
     if let Some(system) = &mut scenario.system
         && scenario.workload.name == REQUESTS
     {
-        let finals = Vec::from_iter(system.final_requests.iter().map(|request| request.0.as_str()));
+        let finals: Vec<_> = system.final_requests.iter().map(|request| request.0.as_str()).collect();
         let missing = deployment.list_missing_reads(&finals);
         system.final_requests.extend(missing.iter().map(to_raw));
     }

@@ -36,7 +36,7 @@ pub(crate) struct Secrets {
 impl Secrets {
     pub(super) fn new(values: &[String]) -> Secrets {
         let mut secrets = Secrets::default();
-        for value in values.iter() {
+        for value in values {
             secrets.add(value);
         }
         secrets
@@ -144,7 +144,7 @@ fn list_forms(secret: &str) -> BTreeSet<String> {
         in_json,
     ]);
     // A response is quoted as a string within JSON.
-    forms.extend(Vec::from_iter(forms.iter().map(|form| escape(Syntax::Json, form))));
+    forms.extend(forms.iter().map(|form| escape(Syntax::Json, form)).collect::<Vec<_>>());
     forms
 }
 
@@ -209,7 +209,7 @@ mod tests {
 
     #[test]
     fn many_secrets_with_the_same_beginning_need_only_one_pass_over_a_text() {
-        let cookies = Vec::from_iter((0..2000).map(|number| format!("eyJhbGciOiJIUzI1NiJ9.{number}")));
+        let cookies: Vec<_> = (0..2000).map(|number| format!("eyJhbGciOiJIUzI1NiJ9.{number}")).collect();
         let secrets = Secrets::new(&cookies);
         assert_eq!(secrets.lengths.len(), 1, "each length takes a pass");
         assert!(secrets.mask(&cookies.concat()).bytes().all(|byte| byte == b'*'));

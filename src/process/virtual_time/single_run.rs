@@ -198,7 +198,7 @@ impl SingleRun<'_> {
         }
         recovery.extend_run(&mut summary, held, reborrow(&mut observer));
         if let Some(hang) = &summary.programs.hang {
-            for wait in hang.waits.iter() {
+            for wait in &hang.waits {
                 observer.see(hang.observed_at, &wait.as_event());
             }
         }
@@ -498,7 +498,7 @@ impl SingleRun<'_> {
                 let observed = Observed { history, ..observed.clone() };
                 let mut judged = ended.judge.judge_with_grace(self.scenario, observed, &ended.grace);
                 let refusals = excuse_refusals(&mut judged);
-                (judged, Vec::from_iter(refusals))
+                (judged, refusals.into_iter().collect::<Vec<_>>())
             };
             late_pass.set(read_again(cluster, summary, self.scenario, patience, &judge));
             Recovery::default()
@@ -575,8 +575,8 @@ impl SingleRun<'_> {
         if self.scenario.workload.name == REQUESTS {
             let load = sim.history().iter().filter(|entry| entry.phase == Phase::Storm);
             let served = load.filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
-            let types = BTreeSet::from_iter(served.map(|entry| type_tag(&entry.request.text)));
-            incidents.served_types = Vec::from_iter(types);
+            let types: BTreeSet<_> = served.map(|entry| type_tag(&entry.request.text)).collect();
+            incidents.served_types = types.into_iter().collect::<Vec<_>>();
         }
         incidents
     }
@@ -639,7 +639,7 @@ impl SingleRun<'_> {
         let is_power_loss = |fault: &&Fault| matches!(&fault.fault, FaultKind::Crash(nodes) if members.iter().any(|node| nodes.contains(node)));
         let starts =
             sim.faults().iter().filter(is_power_loss).map(|fault| fault.at).filter(|at| *at < storm_end);
-        let mut power_losses = Vec::from_iter(crashes.map(|(_, at)| *at).chain(starts));
+        let mut power_losses: Vec<_> = crashes.map(|(_, at)| *at).chain(starts).collect();
         power_losses.sort_unstable();
         Grace { period, power_losses }
     }

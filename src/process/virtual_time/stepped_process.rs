@@ -111,10 +111,10 @@ impl TimerUpdates {
 
     pub(crate) fn apply(&self, ctx: &mut NodeContext<'_>) {
         // Cancel first, because a timer may be cancelled and set again in one step.
-        for timer in self.cancel.iter() {
+        for timer in &self.cancel {
             ctx.cancel_timer(*timer);
         }
-        for (timer, delay) in self.timers.iter() {
+        for (timer, delay) in &self.timers {
             ctx.set_timer(*timer, *delay);
         }
     }
@@ -195,7 +195,7 @@ impl Process {
     /// Checks from time to time whether the process exceeds its memory limit.
     /// Does nothing on systems without /proc.
     pub(super) fn check_memory(&mut self) -> Result<(), ProcessFailure> {
-        self.check_memory_of(|process| Vec::from_iter(process.handle.pid()))
+        self.check_memory_of(|process| process.handle.pid().into_iter().collect::<Vec<_>>())
     }
 
     /// Like [`check_memory`](Process::check_memory), for each of the processes that `list_pids` returns.

@@ -248,12 +248,12 @@ impl Report<'_> {
         let further =
             locate_failures(self.scenario, self.summary).into_iter().filter(|position| *position > 0);
         let to_row = |position| describe_further_failure(&with_first_problem(self.summary, position));
-        let rows = Vec::from_iter(further.map(to_row));
+        let rows: Vec<_> = further.map(to_row).collect();
         if !rows.is_empty() {
             return rows;
         }
         let others = other_problems_row(self.summary).filter(|_| !self.has_only_consequences());
-        Vec::from_iter(others.or_else(|| self.other_crash_row()))
+        others.or_else(|| self.other_crash_row()).into_iter().collect()
     }
 
     /// Returns words such as ", after a kill of n0" for the first line, if servers or processes have failed

@@ -126,7 +126,11 @@ impl Report<'_> {
         let kinds: IndexSet<&str> =
             idle.iter().map(|(fault, _)| storm::name_in_plural(&fault.fault)).collect();
         if !idle.is_empty() {
-            facts.push(format!("{} without effect ({})", idle.len(), Vec::from_iter(kinds).join(", ")));
+            facts.push(format!(
+                "{} without effect ({})",
+                idle.len(),
+                kinds.into_iter().collect::<Vec<_>>().join(", ")
+            ));
         }
         self.name_regions(join_facts(facts))
     }

@@ -163,7 +163,7 @@ fn list_warnings(result: &HuntResult) -> Vec<Row> {
     let is_shrunk = |finding: &Finding| finding.is_minimal || finding.continue_command.is_some();
     let prefix = if result.failures.iter().any(is_shrunk) { "before shrinking, " } else { "" };
     let to_row = |warning| Row::warning(&format!("{prefix}{}", describe_warning(warning, tally)));
-    let mut rows = Vec::from_iter(tally.warnings.iter().map(to_row));
+    let mut rows: Vec<_> = tally.warnings.iter().map(to_row).collect();
     if result.missing_shards > 0 {
         rows.push(Row::warning(&format!("this lacks {}", format_count(result.missing_shards, "shard"))));
     }
@@ -184,7 +184,7 @@ fn count_recoveries(reach: &Reach) -> String {
 
 fn list_rows(result: &HuntResult) -> Vec<Row> {
     let reach = &result.reached;
-    let mut faults = Vec::from_iter(&reach.faults);
+    let mut faults: Vec<_> = reach.faults.iter().collect();
     faults.sort_by_key(|(_, count)| Reverse(**count));
     let faults: Vec<String> = faults
         .iter()
@@ -213,7 +213,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         .map(|cause| format!("{}, first: {cause}", format_count(result.tally.unknown, "run")));
     let idle =
         join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
-    let mut rows = Vec::from_iter((!faults.is_empty()).then(|| Row::text("tried", &tried)));
+    let mut rows: Vec<_> = (!faults.is_empty()).then(|| Row::text("tried", &tried)).into_iter().collect();
     if reach.walks > 0 {
         let walks = format_count(reach.walks, "short run");
         rows.push(Row::text(
@@ -269,9 +269,8 @@ fn describe_untested_runs(result: &HuntResult) -> Option<String> {
 fn list_steps(reach: &Reach) -> Vec<Row> {
     let tasks = &reach.steps.0;
     let shown = tasks.iter().take(MAX_SHOWN_TASKS);
-    let mut lines = Vec::from_iter(
-        shown.map(|(task, faults)| format!("{}: {}", printable(task), describe_steps(faults))),
-    );
+    let mut lines: Vec<_> =
+        shown.map(|(task, faults)| format!("{}: {}", printable(task), describe_steps(faults))).collect();
     if tasks.len() > lines.len() {
         lines.push(format!("and {} more (--json lists them)", tasks.len() - lines.len()));
     }
@@ -293,8 +292,8 @@ fn describe_steps(faults: &TaskCoverage) -> String {
         };
         groups.entry(share).or_default().push(fault.name_in_plural());
     }
-    let parts =
-        Vec::from_iter(groups.iter().map(|(share, names)| format!("{share} with {}", join_names(names))));
+    let parts: Vec<_> =
+        groups.iter().map(|(share, names)| format!("{share} with {}", join_names(names))).collect();
     if parts.is_empty() { "none tried".to_owned() } else { parts.join("; ") }
 }
 
@@ -310,11 +309,15 @@ fn join_names(names: &[&str]) -> String {
 pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<String> {
     let mut facts = Vec::new();
     for (number, finding) in (1..).zip(&result.failures) {
-        let names = Vec::from_iter(finding.faults.iter().filter_map(|group| match group {
-            FaultGroup::Cut | FaultGroup::Pause | FaultGroup::Kill => None,
-            FaultGroup::BadLinks => Some("link faults (lost, duplicated or late messages)"),
-            other => Some(other.names()[1]),
-        }));
+        let names: Vec<_> = finding
+            .faults
+            .iter()
+            .filter_map(|group| match group {
+                FaultGroup::Cut | FaultGroup::Pause | FaultGroup::Kill => None,
+                FaultGroup::BadLinks => Some("link faults (lost, duplicated or late messages)"),
+                other => Some(other.names()[1]),
+            })
+            .collect();
         if !names.is_empty() {
             let verb = if finding.is_minimal { "needs" } else { "may need" };
             facts.push(format!("failure {number} {verb} {}", join_names(&names)));

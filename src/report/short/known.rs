@@ -20,7 +20,7 @@ impl CountedEntry {
             Some(names) => format!("needs {}", names.join(", ")),
         };
         let text = self.text.as_ref().map_or_else(String::new, |text| format!("text '{text}'"));
-        let requests = Vec::from_iter(self.requests.iter().flatten().map(|request| format!("`{request}`")));
+        let requests: Vec<_> = self.requests.iter().flatten().map(|request| format!("`{request}`")).collect();
         let role = self.role.as_ref().map_or_else(String::new, |role| format!("role {role}"));
         join_facts([&self.failure, &role, &requests.join(", "), &needs, &text])
     }
@@ -51,7 +51,7 @@ impl KnownTally {
             let runs = format_count(self.unjudged_runs, "run");
             rows.push(Row::warning(&format!("known failures kept {runs} from being judged in full")));
         }
-        let names = Vec::from_iter(self.list_never_judged().into_iter().map(|group| group.names()[1]));
+        let names: Vec<_> = self.list_never_judged().into_iter().map(|group| group.names()[1]).collect();
         if !names.is_empty() {
             rows.push(Row::warning(&format!("no run was judged in full after {}", names.join(", "))));
         }

@@ -136,8 +136,12 @@ impl SeedsReport<'_> {
                 .iter()
                 .map(|warning| format!("{}: {}", self.results.in_seeds(warning.runs), warning.text)),
         );
-        let mut rows =
-            Vec::from_iter(self.scenario.shares_random_graph().then(|| Row::text("note", SHARED_GRAPH)));
+        let mut rows: Vec<_> = self
+            .scenario
+            .shares_random_graph()
+            .then(|| Row::text("note", SHARED_GRAPH))
+            .into_iter()
+            .collect();
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
         let untried = describe_untried_paths(self.results.tally.untried_paths.iter().copied());

@@ -75,7 +75,7 @@ impl KnownTally {
     /// Returns whether no run was judged after any fault, or after one that the `needs` of no entry names.
     pub(crate) fn has_judged_too_little(&self) -> bool {
         let keys = self.entries.iter().flat_map(|entry| entry.needs.iter().flatten());
-        let mut named = BTreeSet::from_iter(keys.filter_map(|key| FaultGroup::from_key(key)));
+        let mut named: BTreeSet<_> = keys.filter_map(|key| FaultGroup::from_key(key)).collect();
         // A crash is a kill, too.
         if named.contains(&FaultGroup::Kill) {
             named.insert(FaultGroup::Crash);

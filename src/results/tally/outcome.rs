@@ -133,8 +133,8 @@ impl RunOutcome {
             FaultEffect::None(cause) => Some(WarningKind::of_idle_fault(fault.fault.name(), cause)),
             FaultEffect::TookEffect => None,
         };
-        let kinds =
-            Vec::from_iter(scenario.faults.iter().zip(fault_effects(summary, scenario)).map(to_warning));
+        let kinds: Vec<_> =
+            scenario.faults.iter().zip(fault_effects(summary, scenario)).map(to_warning).collect();
         let (written, drawn) = kinds.split_at((scenario.faults.len() - drawn_count).min(kinds.len()));
         self.warnings
             .retain(|warning| written.contains(&Some(warning.kind)) || !drawn.contains(&Some(warning.kind)));

@@ -69,7 +69,7 @@ fn apply_rules(config: &Config, history: &[Sending], events: &Events) -> Verdict
         let is_arrival = |(at, _, event): &(Time, NodeId, Event)| {
             *event == Event::Received { message } && own.is_some() && connection_at(*at) == own
         };
-        Vec::from_iter((0..events.len()).filter(|position| is_arrival(&events[*position])))
+        (0..events.len()).filter(|position| is_arrival(&events[*position])).collect::<Vec<_>>()
     };
 
     let mut is_right =
@@ -110,7 +110,7 @@ fn the_judge_follows_the_rules() {
         let rng = &mut Key::new(seed, "channel").stream();
         let mut config = Config::default();
         [config.complete, config.ordered, config.unique] = [1, 2, 4].map(|bit| seed & bit == 0);
-        let history = Vec::from_iter((1..=MESSAGE_COUNT).map(|id| draw_sending(id, rng)));
+        let history: Vec<_> = (1..=MESSAGE_COUNT).map(|id| draw_sending(id, rng)).collect();
         let events = draw_events(rng);
         let verdict = Channel::judge_by(&config, &history, &events, &RunContext::new(&members)).strict;
         assert_eq!(verdict, apply_rules(&config, &history, &events), "seed {seed}: {history:?} {events:?}");

@@ -92,7 +92,7 @@ fn compare_orders(nodes: u32, item_count: u8, seed: u64) -> Option<[Vec<u8>; 2]>
         "name": "late", "seed": seed, "nodes": nodes, "protocol": { "list": {} },
         "network": { "latency": { "exponential": { "mean": "300ms" } } },
         "workload": { "convergence": { "time_limit": "3s" } },
-        "operations": Vec::from_iter((0..item_count).map(append)),
+        "operations": (0..item_count).map(append).collect::<Vec<_>>(),
     });
     let scenario = read(of::<List>(), "a test's scenario", &text.to_string()).unwrap();
     let mut timeline = Timeline::default();
@@ -113,7 +113,7 @@ fn compare_orders(nodes: u32, item_count: u8, seed: u64) -> Option<[Vec<u8>; 2]>
 #[test]
 fn a_replica_gets_its_updates_in_the_order_that_the_diagram_shows() {
     for (nodes, item_count) in [(2, 6), (3, 4)] {
-        let failures = Vec::from_iter((0..12).filter_map(|seed| compare_orders(nodes, item_count, seed)));
+        let failures: Vec<_> = (0..12).filter_map(|seed| compare_orders(nodes, item_count, seed)).collect();
         assert!(failures.len() >= 3, "{failures:?}");
         for [state, shown] in failures {
             assert_eq!(shown, state);
@@ -123,7 +123,7 @@ fn a_replica_gets_its_updates_in_the_order_that_the_diagram_shows() {
 
 #[test]
 fn of_many_updates_those_are_followed_whose_order_differs() {
-    let failures = Vec::from_iter((0..8).filter_map(|seed| compare_orders(2, 12, seed)));
+    let failures: Vec<_> = (0..8).filter_map(|seed| compare_orders(2, 12, seed)).collect();
     assert!(failures.len() >= 3, "{failures:?}");
     for [state, shown] in failures {
         assert!(!shown.is_sorted(), "{shown:?} of {state:?}");

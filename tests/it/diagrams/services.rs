@@ -137,7 +137,7 @@ impl Run {
                 "invoked_ns": start * 1_000_000, "completed_ns": end * 1_000_000, "request_text": format!("@{start}"), "outcome_text": format!("@{end}"),
             })
         };
-        let evidence = json!({ "certain_at_ns": 10_000_000_000_u64, "nodes": [], "operations": Vec::from_iter(cited.iter().map(cite)) });
+        let evidence = json!({ "certain_at_ns": 10_000_000_000_u64, "nodes": [], "operations": cited.iter().map(cite).collect::<Vec<_>>() });
         let evidence: Evidence = serde_json::from_str(&evidence.to_string()).unwrap();
         self.observe().select(&Focus::new(Some(&evidence), &[]).with_kind("check: c"), max_rows).rows
     }
@@ -247,7 +247,8 @@ fn of_many_faults_those_are_shown_that_hit_the_request() {
 
 #[test]
 fn a_long_statement_keeps_its_condition_and_its_result() {
-    let columns = Vec::from_iter((0..30).map(|index| format!(r#""shop_item"."column{index}""#))).join(", ");
+    let columns =
+        (0..30).map(|index| format!(r#""shop_item"."column{index}""#)).collect::<Vec<_>>().join(", ");
     let mut run = Run::default();
     run.post(
         50,

@@ -93,13 +93,16 @@ fn is_printed_as(time: Time, seconds: &str) -> bool {
 
 fn list_claims(row: &Row) -> Vec<Claim> {
     match &row.shape {
-        Shape::Arrows(arrows) => Vec::from_iter(arrows.iter().map(|arrow| {
-            if arrow.is_dropped {
-                Claim::Dropped(arrow.src, arrow.dst)
-            } else {
-                Claim::Delivered(arrow.src, arrow.dst)
-            }
-        })),
+        Shape::Arrows(arrows) => arrows
+            .iter()
+            .map(|arrow| {
+                if arrow.is_dropped {
+                    Claim::Dropped(arrow.src, arrow.dst)
+                } else {
+                    Claim::Delivered(arrow.src, arrow.dst)
+                }
+            })
+            .collect::<Vec<_>>(),
         Shape::Marks(Mark::Log, nodes) => nodes.iter().copied().map(Claim::Logs).collect(),
         Shape::Marks(Mark::Note, nodes) if row.label.head.starts_with("timer") => {
             nodes.iter().copied().map(Claim::Fires).collect()
@@ -244,7 +247,7 @@ fn rows_say_what_has_changed() {
         let scenario = json!({
             "name": "changes", "seed": seed, "nodes": 3, "protocol": { "list": {} }, "settle": "2s",
             "network": { "latency": { "exponential": { "mean": "200ms" } }, "loss": 0.2 },
-            "workload": { "convergence": { "time_limit": "1s" } }, "operations": Vec::from_iter((1..6).map(update)),
+            "workload": { "convergence": { "time_limit": "1s" } }, "operations": (1..6).map(update).collect::<Vec<_>>(),
         });
         let scenario = read(of::<List>(), "a test's scenario", &scenario.to_string()).unwrap();
         let mut timeline = Timeline::default();

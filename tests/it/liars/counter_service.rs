@@ -102,7 +102,7 @@ impl Node for FaultyServiceClient {
         };
         match self.pending.remove(&question).unwrap() {
             Step::Add(_, call) if answer.is_ok() => {
-                for call in call {
+                if let Some(call) = call {
                     ctx.reply(call, Response::AddOk);
                 }
             }

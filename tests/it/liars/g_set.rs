@@ -73,7 +73,7 @@ impl Node for FaultySet {
             }
         }
         let me = ctx.me();
-        let elements = Vec::from_iter(self.disk.iter().cloned());
+        let elements: Vec<_> = self.disk.iter().cloned().collect();
         for peer in ctx.nodes().iter().filter(|peer| *peer != me) {
             ctx.send(peer, Message::State { elements: elements.clone() });
         }

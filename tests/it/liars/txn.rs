@@ -111,7 +111,7 @@ impl<S: Store> Node for FaultyStore<S> {
             }
             Message::Response { number, txn } => {
                 let call = self.calls.remove(&number);
-                for call in call {
+                if let Some(call) = call {
                     ctx.reply(call, Response::TxnOk { txn: txn.clone() });
                 }
             }

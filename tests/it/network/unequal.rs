@@ -31,7 +31,7 @@ fn flood(changes: &Value) -> Value {
 fn merge(target: &mut Value, changes: &Value) {
     match changes.as_object().filter(|_| target.is_object()) {
         Some(fields) => {
-            for (key, value) in fields.iter() {
+            for (key, value) in fields {
                 merge(&mut target[key], value);
             }
         }

@@ -84,7 +84,7 @@ fn lines<'a>(name: &str, arguments: impl Iterator<Item = &'a Arg>) -> Vec<Vec<St
             lines.extend(values(argument).iter().map(|ways| ways.iter().map(line).collect()));
         };
         if !argument.is_positional() {
-            for spelling in spellings(argument).iter() {
+            for spelling in &spellings(argument) {
                 add(spelling, 1);
             }
             continue;

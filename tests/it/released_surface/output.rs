@@ -48,14 +48,14 @@ pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .collect();
-        for name in names.iter() {
+        for name in &names {
             workspace.write(name, std::fs::read(folder.join(name)).unwrap());
         }
         workspace.shell("PATH=${RUMORMILL%/*}:$PATH sh script.sh");
         if workspace.path("merge-hunts.json").exists() {
             workspace.shell(HUNT_WITH_WARNING);
         }
-        for name in names.iter() {
+        for name in &names {
             std::fs::remove_file(workspace.path(name)).unwrap();
         }
         list_files(&workspace.path(""), "", &mut found);
@@ -110,7 +110,7 @@ fn list_keys(value: &Value, path: &str, found: &mut BTreeSet<String>) {
         Value::Number(_) => "number",
         Value::String(_) => "string",
         Value::Array(items) => {
-            for item in items.iter() {
+            for item in items {
                 list_keys(item, &format!("{path}[]"), found);
             }
             "array"

@@ -92,8 +92,8 @@ fn describe(states: &[Json]) -> String {
 #[test]
 fn long_states_are_described_by_their_first_difference() {
     let text = "é".repeat(60);
-    let list = Vec::from_iter(0..40);
-    let reversed = Vec::from_iter(list.iter().rev());
+    let list: Vec<_> = (0..40).collect();
+    let reversed: Vec<_> = list.iter().rev().collect();
     let lines = [
         describe(&[json!("ab"), json!("\u{1b}\u{202e}"), json!("ab")]),
         describe(&[json!(1), json!(2), json!(3), json!(3)]),

@@ -76,7 +76,7 @@ fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
 
     let unoptimised = folder.target().join("debug/my-node");
     let scenarios = run_checked(in_repository("find").args(["scenarios", "-name", "*.json"]));
-    let mut commands = Vec::from_iter(scenarios.lines().map(|scenario| vec!["run", scenario]));
+    let mut commands: Vec<_> = scenarios.lines().map(|scenario| vec!["run", scenario]).collect();
     assert!(commands.len() > 5, "{scenarios}");
     // Here each build also runs inside the simulation, as the HTTP client.
     commands.push(vec!["test", "--system", "template/system", "--start-date", "2030-01-01"]);

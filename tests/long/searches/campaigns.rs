@@ -66,7 +66,10 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
         // The texts have the times of requests, which a hunt may move.
         let [of_test, of_hunt] = [&test, &hunt].map(|output| {
             let warnings = output.json()["warnings"].as_array().cloned().unwrap_or_default();
-            Vec::from_iter(warnings.iter().map(|warning| [warning["kind"].clone(), warning["runs"].clone()]))
+            warnings
+                .iter()
+                .map(|warning| [warning["kind"].clone(), warning["runs"].clone()])
+                .collect::<Vec<_>>()
         });
         assert_eq!(of_test, of_hunt, "{variable}");
         if variable == "MODE=refuses" {

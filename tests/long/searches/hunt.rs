@@ -66,12 +66,14 @@ fn with_a_limit_on_faults_most_seeds_have_far_fewer() {
     let caspaxos = protocol::all().find("caspaxos").unwrap().protocol;
     let text = |seed| reactive_scenario(seed, &json!(["reactive"]));
     let median_count = |text: &dyn Fn(u64) -> String| {
-        let mut counts = Vec::from_iter((0..15).map(|seed| {
-            let scenario = read(caspaxos, "s", &text(seed)).unwrap();
-            let summary = caspaxos.run(&scenario, None, None);
-            assert_eq!(caspaxos.run(&explicit(caspaxos, &scenario), None, None).digest, summary.digest);
-            summary.faults.len()
-        }));
+        let mut counts: Vec<_> = (0..15)
+            .map(|seed| {
+                let scenario = read(caspaxos, "s", &text(seed)).unwrap();
+                let summary = caspaxos.run(&scenario, None, None);
+                assert_eq!(caspaxos.run(&explicit(caspaxos, &scenario), None, None).digest, summary.digest);
+                summary.faults.len()
+            })
+            .collect();
         counts.sort_unstable();
         counts[7]
     };

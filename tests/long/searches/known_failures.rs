@@ -366,9 +366,9 @@ fn every_failing_check_of_a_run_is_a_finding_and_is_shrunk_by_itself() {
     let shrunk = test_crash(&workspace, "unsynced,never-well", "--shrink --budget 12runs --json").json();
     let small = shrunk["saved"].as_array().unwrap().iter().filter_map(Value::as_str);
     let rerun = |file| run(&workspace, &format!("run {file} --env BUGS=unsynced,never-well --json")).json();
-    let reports = Vec::from_iter(small.filter(|file| file.ends_with(".small.json")).map(rerun));
-    assert_eq!(Value::from_iter(reports.iter().map(|report| report["findings"][0]["kind"].clone())), both);
-    assert_eq!(Vec::from_iter(reports.iter().map(|report| report["faults"] == json!([]))), [false, true]);
+    let reports: Vec<_> = small.filter(|file| file.ends_with(".small.json")).map(rerun).collect();
+    assert_eq!(reports.iter().map(|report| report["findings"][0]["kind"].clone()).collect::<Value>(), both);
+    assert_eq!(reports.iter().map(|report| report["faults"] == json!([])).collect::<Vec<_>>(), [false, true]);
 }
 
 #[test]
@@ -376,9 +376,12 @@ fn a_second_bug_never_removes_the_first_one_from_the_report() {
     let Some(workspace) = service("") else { return };
     let list_failures = |bugs: &str| {
         let result = hunt(&workspace, bugs, "--nemesis crash --json").json();
-        BTreeSet::from_iter(
-            result["failures"].as_array().unwrap().iter().map(|found| found["identity"].to_string()),
-        )
+        result["failures"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|found| found["identity"].to_string())
+            .collect::<BTreeSet<_>>()
     };
     for (first, second) in [("unsynced", "sick"), ("unsynced", "never-well"), ("buffered", "sick")] {
         let together = list_failures(&format!("{first},{second}"));

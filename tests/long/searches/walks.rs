@@ -31,7 +31,7 @@ fn a_file_fixes_only_the_keys_that_it_writes() {
     let mut fixed = to_scenario("caspaxos", &json!({ "lin-kv": { "time_limit": "5s" } }));
     fixed["nemesis"] = json!({ "kinds": ["pause"] });
     let result = hunt(&fixed, "--seeds 0..20 --json").json();
-    assert_eq!(Vec::from_iter(result["reached"]["faults"].as_object().unwrap().keys()), ["pause"]);
+    assert_eq!(result["reached"]["faults"].as_object().unwrap().keys().collect::<Vec<_>>(), ["pause"]);
     assert_says(&hunt(&fixed, "--seeds 0..5"), 0, &["not tried", "partition, crash", "long-outage"]);
 }
 

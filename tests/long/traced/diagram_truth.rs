@@ -33,21 +33,21 @@ struct PrintedRow {
 fn parse_rows(report: &str) -> Vec<PrintedRow> {
     let mut lines = report.split("\n\n").nth(1).unwrap().lines();
     let heading = lines.next().unwrap();
-    let lanes = Vec::from_iter(HOSTS.iter().filter_map(|(lane, host)| Some((*host, heading.find(lane)?))));
+    let lanes: Vec<_> = HOSTS.iter().filter_map(|(lane, host)| Some((*host, heading.find(lane)?))).collect();
     let first_column = lanes.iter().map(|(_, column)| *column).min().unwrap();
     let text_column = lanes.iter().map(|(_, column)| *column).max().unwrap() + 1;
 
     let mut rows: Vec<PrintedRow> = Vec::new();
     let mut usual_indent = None;
     for line in lines.filter(|line| !line.contains('┆') && !line.contains("not shown:")) {
-        let chars = Vec::from_iter(line.chars());
-        let text = String::from_iter(&chars[text_column..]);
+        let chars: Vec<_> = line.chars().collect();
+        let text: String = chars[text_column..].iter().collect();
         let indent = text.len() - text.trim_start().len();
         if indent > *usual_indent.get_or_insert(indent) {
             rows.last_mut().unwrap().text += &format!(" {}", text.trim());
             continue;
         }
-        let time = String::from_iter(&chars[..first_column]);
+        let time: String = chars[..first_column].iter().collect();
         let seconds = time.trim().trim_end_matches(" s").parse().ok().or(rows.last().map(|row| row.seconds));
         let signs = lanes
             .iter()
@@ -107,9 +107,8 @@ impl PrintedRow {
                 && starts_with(&event["call"], call)
                 && self.text.contains(event["path"].as_str().unwrap())
         };
-        let later = Vec::from_iter(
-            trace.iter().filter(is_alike).skip_while(|event| !is_at(&event["at_ns"], self.seconds)),
-        );
+        let later: Vec<_> =
+            trace.iter().filter(is_alike).skip_while(|event| !is_at(&event["at_ns"], self.seconds)).collect();
         let size = self.find_number_after("writes ");
         later.len() as f64 >= self.find_number_after("(x").unwrap_or(1.0)
             && size.is_none_or(|size| later.iter().any(|event| event["bytes"] == size as u64))
@@ -158,7 +157,7 @@ fn calls_file_operations_and_faults_are_in_the_trace() {
         let run = format!("\"$RUMORMILL\" run \"$(ls failures/*.json | head -1)\" {options} --trace t.jsonl");
         let report = workspace.shell(&run).stdout;
         let trace = workspace.read("t.jsonl");
-        let trace = Vec::from_iter(trace.lines().map(|line| serde_json::from_str(line).unwrap()));
+        let trace: Vec<_> = trace.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         for row in parse_rows(&report) {
             if let Some((subject, is_true)) = row.check(&trace) {
                 assert!(is_true, "{row:?}\n{report}");

@@ -567,7 +567,7 @@ fn check_service(bug: &str, times: &[u32], fault: &Value, shown: &[&str], hidden
     let add = |(millis, element): (&u32, u32)| json!({ "at": format!("{millis}ms"), "client": 0, "node": "app0", "request": { "type": "add", "element": element } });
     let scenario = json!({
         "name": "case", "workload": { "g-set": { "time_limit": "5s" } }, "network": { "latency": { "constant": "1ms" } },
-        "operations": Vec::from_iter(times.iter().zip(1_001..).map(add)), "faults": [fault],
+        "operations": times.iter().zip(1_001..).map(add).collect::<Vec<_>>(), "faults": [fault],
     });
     workspace.write("case.json", scenario.to_string());
     let command = format!("\"$RUMORMILL\" run case.json --system service.toml --env BUG={bug}");

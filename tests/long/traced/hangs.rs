@@ -34,11 +34,11 @@ fn run(workspace: &Workspace, server: &str, options: &str) -> CommandOutput {
 #[track_caller]
 fn read_hang(output: &CommandOutput) -> String {
     let lines = output.stdout.lines().skip_while(|line| !line.starts_with("  hang "));
-    let row =
-        Vec::from_iter(lines.take_while(|line| !line.contains("--exec") && !line.starts_with("  warning")));
+    let row: Vec<_> =
+        lines.take_while(|line| !line.contains("--exec") && !line.starts_with("  warning")).collect();
     assert!(output.code == 1 && (1..=3).contains(&row.len()), "{output:?}");
     let words = row.into_iter().flat_map(str::split_whitespace).skip(1);
-    Vec::from_iter(words.map(|word| if word.parse::<f64>().is_ok() { "N" } else { word })).join(" ")
+    words.map(|word| if word.parse::<f64>().is_ok() { "N" } else { word }).collect::<Vec<_>>().join(" ")
 }
 
 /// Runs the command that a report offers.

@@ -165,7 +165,7 @@ fn a_power_loss_is_a_reboot_and_a_kill_is_not() {
     let log = run_script(&workspace, script, &faults, "--disk");
     let (ids, times): (Vec<&str>, Vec<&str>) = log.lines().filter_map(|line| line.split_once(' ')).unzip();
     assert_eq!(times, ["100000000 100000000.3", "100000001 100000001.4", "0 0.3", "1 1.3", "0 0.3"]);
-    assert_eq!(Vec::from_iter(ids.windows(2).map(|pair| pair[0] == pair[1])), [true, false, true, false]);
+    assert_eq!(ids.windows(2).map(|pair| pair[0] == pair[1]).collect::<Vec<_>>(), [true, false, true, false]);
 }
 
 #[test]

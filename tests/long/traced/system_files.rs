@@ -109,7 +109,7 @@ fn the_first_system_passes_until_its_sync_is_removed_and_its_failure_needs_no_op
 fn commands_run_in_the_folder_of_the_file_and_change_only_its_real_paths() {
     let Some(workspace) = system("") else { return };
     let [outside, shared] = ["outside", "sub/shared"].map(|name| workspace.path(name));
-    for folder in [&outside, &shared].iter() {
+    for folder in &[&outside, &shared] {
         std::fs::create_dir_all(folder).unwrap();
     }
     workspace.write("sub/input", "found\n");

@@ -46,7 +46,7 @@ fn format_search(row: &Row, measurement: &Measurement) -> String {
     if *rejected > 0 {
         text += &format!("; {rejected} rejected");
     }
-    let others = Vec::from_iter(problems.iter().map(String::as_str).filter(|it| !row.is_published(it)));
+    let others: Vec<_> = problems.iter().map(String::as_str).filter(|it| !row.is_published(it)).collect();
     if !others.is_empty() {
         text += &format!("; other: {}", others.join(", "));
     }
@@ -59,5 +59,5 @@ fn format_runs(Measurement { runs, unknown, .. }: &Measurement) -> String {
 
 fn format_variant(variant: &Variant) -> String {
     let parts = [variant.variables, variant.options].into_iter().filter(|part| !part.is_empty());
-    Vec::from_iter(parts.map(|part| format!("`{part}`"))).join(" ")
+    parts.map(|part| format!("`{part}`")).collect::<Vec<_>>().join(" ")
 }

@@ -23,7 +23,7 @@ const TELLING_BYTES: &[u8] = b"\0\x01\x04\x1b\x7f\x80\xc3\xfb\xfc\xfe\xff\r\n$*?
 /// Returns the packets of one of the connections in a fixture, each with the side that sends it. Side 0 is
 /// the client.
 fn draw_packets(stream: &mut Stream, fixture: &str) -> Vec<(usize, JsonBody)> {
-    let lines = Vec::from_iter(one(stream, &Vec::from_iter(fixture.split("\n\n"))).lines().skip(1));
+    let lines: Vec<_> = one(stream, &fixture.split("\n\n").collect::<Vec<_>>()).lines().skip(1).collect();
     let mut segments = vec![(0, "tcp_open", Vec::new())];
     for line in &lines {
         let mut data = STANDARD.decode(&line[2..]).expect("a fixture has base64");

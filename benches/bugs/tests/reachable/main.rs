@@ -12,7 +12,8 @@ mod unseen;
 /// The files in failures/ are shrunk finds, one for each bug on which the search was tuned.
 #[test]
 fn each_saved_failure_needs_its_bug() {
-    let files = Vec::from_iter(std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/failures")).unwrap());
+    let files: Vec<_> =
+        std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/failures")).unwrap().collect();
     assert_eq!(files.len(), 18);
     for path in files.into_iter().map(|file| file.unwrap().path()) {
         let mut scenario: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();

@@ -154,7 +154,7 @@ impl StateEncoding {
     /// Returns the distribution of the number of uninformed nodes.
     fn marginal(self, states: &[(u128, f64)], nodes: usize) -> Mass {
         let mut marginal = Mass::empty(nodes, 0);
-        for &(state, p) in states.iter() {
+        for &(state, p) in states {
             marginal.add(self.uninformed(state), p);
         }
         marginal

@@ -213,7 +213,7 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     let min = min as usize;
     let max = max as usize;
     let sum: f64 = pmf[min..=max].iter().sum();
-    for p in pmf[min..=max].iter_mut() {
+    for p in &mut pmf[min..=max] {
         *p /= sum;
     }
     (min, max)

@@ -133,7 +133,7 @@ impl TrialSums {
 /// Returns the moments of a histogram that maps each value to its number of occurrences.
 fn moments(counts: &BTreeMap<u64, u64>) -> Moments {
     let mut moments = Moments::default();
-    for (value, count) in counts.iter() {
+    for (value, count) in counts {
         moments.add_repeated(*value, *count);
     }
     moments
@@ -158,7 +158,7 @@ fn rounds_to_all(counts: &BTreeMap<u64, u64>) -> Option<RoundsToAll> {
 }
 
 fn add_counts(totals: &mut BTreeMap<u64, u64>, counts: &BTreeMap<u64, u64>) {
-    for (key, count) in counts.iter() {
+    for (key, count) in counts {
         *totals.entry(*key).or_default() += count;
     }
 }

@@ -210,14 +210,14 @@ mod tests {
                 (0..=states.last_number()).map(|number| states.get(number)).collect();
             assert_eq!(listed[0], versions[0]);
             listed.sort();
-            assert_eq!(listed, Vec::from_iter(drawn), "{versions:?}");
+            assert_eq!(listed, drawn.into_iter().collect::<Vec<_>>(), "{versions:?}");
         }
     }
 
     #[test]
     fn of_too_many_mixes_those_with_one_odd_file_are_listed() {
         let files =
-            |count: u32, value| Files::from_iter((0..count).map(|name| (name.to_string(), vec![value])));
+            |count: u32, value| (0..count).map(|name| (name.to_string(), vec![value])).collect::<Files>();
         let states =
             |count| CrashStates::new(vec![files(count, 0), files(count, 1)], Durability::FilesOnSync);
         assert_eq!(states(8).last_number(), 255);

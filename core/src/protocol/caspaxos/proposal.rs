@@ -86,7 +86,7 @@ impl Proposal {
 
     /// Applies the batches to `register`, and proposes the result.
     fn start_phase_2(&mut self, mut register: Register) {
-        for batch in self.batches.iter() {
+        for batch in &self.batches {
             register.serve(batch);
         }
         self.phase = PaxosPhase::Accepting { accepted: BTreeSet::new(), register };

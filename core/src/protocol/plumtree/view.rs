@@ -409,7 +409,7 @@ mod tests {
         let mut nodes: Vec<u32> = (0..300).collect();
         crate::base::rng::Key::new(2, "victims").stream().shuffle(&mut nodes);
         let (victims, live) = nodes.split_at(270);
-        for node in victims.iter() {
+        for node in victims {
             cluster.crash(*node);
         }
         cluster.run_for(secs(20));

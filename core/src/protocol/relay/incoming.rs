@@ -44,7 +44,7 @@ impl Relay {
         // A push is a message that is neither a flush nor an answer. Its values must be forwarded to the hub.
         let is_push = message.flush.is_none() && message.answer.is_none();
         if is_push {
-            for id in stream_ids.iter() {
+            for id in &stream_ids {
                 self.forwarded.insert(*id, ());
             }
         }
@@ -96,7 +96,7 @@ impl Relay {
         ctx: &mut Context<'_, Relay>,
     ) {
         let peer = self.peers.entry(from).or_default();
-        for (id, length) in sender_lengths.iter() {
+        for (id, length) in sender_lengths {
             peer.known.raise(*id, *length);
         }
         peer.value_count = peer.value_count.max(message.count);

@@ -56,12 +56,12 @@ pub(super) fn possible_deviations(
                         // Only a crash depends on which writes survive.
                         Kind::Wipe | Kind::Pause if is_write => {}
                         Kind::Crash => {
-                            for side in SIDES.iter() {
+                            for side in &SIDES {
                                 add(Deviation::Crash(outage(*side)));
                             }
                         }
                         Kind::Wipe => {
-                            for side in SIDES.iter() {
+                            for side in &SIDES {
                                 add(Deviation::Wipe(outage(*side)));
                             }
                         }

@@ -227,7 +227,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
             if writers.is_empty() { None } else { N::Workload::recovery_plan(self.load, self.sim.history()) };
         let write = plan.and_then(|plan| Some(plan.write?(0)));
         let read = Self::repeatable_read();
-        let readers = Vec::from_iter(self.find_final_answers().into_keys());
+        let readers: Vec<_> = self.find_final_answers().into_keys().collect();
 
         let timeout = self.scenario.timeout;
         let has_ended = Cell::new(false);
@@ -285,7 +285,8 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
     /// Hashes what shows progress: the final answers, and what the invariant or the judge still misses.
     fn hash_state(&self, summary: &Summary, unmet: Option<&Violation>) -> u64 {
         let history = self.sim.history();
-        let answers = Vec::from_iter(self.find_final_answers().into_values().map(|at| &history[at].outcome));
+        let answers: Vec<_> =
+            self.find_final_answers().into_values().map(|at| &history[at].outcome).collect();
         match unmet {
             Some(Violation { name, reason, .. }) => hash_of(&(answers, name, reason)),
             None if answers.is_empty() => hash_of(&summary.problems),

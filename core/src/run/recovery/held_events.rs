@@ -70,7 +70,7 @@ impl HeldEvents {
     /// Shows the observer the events up to this time.
     pub(super) fn replay_until(self, end: Time, observer: &mut dyn Observer) {
         let Some(trace) = self.tracer.and_then(|tracer| tracer.finish().ok()) else { return };
-        let lines = Vec::from_iter(trace.split_inclusive(|byte| *byte == b'\n'));
+        let lines: Vec<_> = trace.split_inclusive(|byte| *byte == b'\n').collect();
         let count = lines.partition_point(|line| {
             serde_json::from_slice(line).map_or(true, |TimedLine { at_ns }| at_ns <= end.as_nanos())
         });

@@ -34,7 +34,7 @@ pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
         let evidence = stop_evidence(sim, &problem, Time::MAX);
         (problem, evidence)
     };
-    recovery.stop_at(sim.now(), Vec::from_iter(problem.map(with_evidence)));
+    recovery.stop_at(sim.now(), problem.map(with_evidence).into_iter().collect::<Vec<_>>());
     if recovery.has_failed() {
         recovery.digest.get_or_insert_with(|| sim.final_digest());
     }

@@ -48,7 +48,7 @@ impl Candidate {
 
         let kept =
             clues.anchors.iter().filter_map(|anchor| renumber(anchor, &self.scenario, smallest, clues));
-        let mut anchors = Vec::from_iter(kept);
+        let mut anchors: Vec<_> = kept.into_iter().collect();
         if counting == Counting::FromStart {
             for anchor in &mut anchors {
                 anchor.later_count = None;
@@ -68,7 +68,7 @@ impl Candidate {
         if self.anchors.is_empty() {
             return key;
         }
-        let later_counts = Vec::from_iter(self.anchors.iter().map(|anchor| anchor.later_count));
+        let later_counts: Vec<_> = self.anchors.iter().map(|anchor| anchor.later_count).collect();
         stable_hash(&(key, &self.anchors, later_counts))
     }
 }
@@ -103,7 +103,7 @@ pub(super) fn run_candidate(
     anchors: &[AnchoredFault],
     observer: &mut dyn Observer,
 ) -> AnchoredRun {
-    let mut aims = Vec::from_iter(anchors.iter().map(|saved| (saved, saved.to_anchor())));
+    let mut aims: Vec<_> = anchors.iter().map(|saved| (saved, saved.to_anchor())).collect();
     if anchors.iter().any(|saved| saved.later_count.is_some()) {
         let mut calm = candidate.clone();
         calm.faults.retain(|fault| anchors.iter().all(|saved| saved.fault != fault.at));

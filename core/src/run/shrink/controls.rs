@@ -110,7 +110,7 @@ impl<'a> Controls<'a> {
                 return false;
             }
 
-            let first = Vec::from_iter(self.original.record.list_successes().into_iter().take(1));
+            let first: Vec<_> = self.original.record.list_successes().into_iter().take(1).collect();
             let single = with_only_requests(original, &first);
             !self.symptom.is_absent_from(&idle, &summary)
                 || self.symptom.is_shown_by(&single, &self.run(&single))

@@ -96,7 +96,7 @@ impl Cut {
                 };
                 until_violation(with_only(
                     scenario,
-                    &Vec::from_iter((0..request_count(scenario)).filter(is_kept)),
+                    &(0..request_count(scenario)).filter(is_kept).collect::<Vec<_>>(),
                 ))
             }
             Cut::NearFaults(count) => until_violation(near_faults(scenario, clues, count)?),
@@ -154,17 +154,17 @@ fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
 /// Returns `None` if that would keep more than half of the requests.
 fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scenario> {
     let operations = scenario.operations.as_deref()?;
-    let mut by_time = Vec::from_iter(0..operations.len());
+    let mut by_time: Vec<_> = (0..operations.len()).collect();
     by_time.sort_by_key(|index| operations[*index].at);
-    let mut kept = BTreeSet::from_iter(clues.operations.iter().copied());
-    let edges =
-        Vec::from_iter(scenario.faults.iter().flat_map(|fault| [Some(fault.at), end_of(fault)]).flatten());
+    let mut kept: BTreeSet<_> = clues.operations.iter().copied().collect();
+    let edges: Vec<_> =
+        scenario.faults.iter().flat_map(|fault| [Some(fault.at), end_of(fault)]).flatten().collect();
     for edge in &edges {
         let next = by_time.partition_point(|index| operations[*index].at < *edge);
         kept.extend(&by_time[next.saturating_sub(count)..by_time.len().min(next + count)]);
     }
     let last = kept.iter().map(|index| operations[*index].at).chain(edges).max()?;
-    let cut = with_only(scenario, &Vec::from_iter(kept));
+    let cut = with_only(scenario, &kept.into_iter().collect::<Vec<_>>());
     (2 * request_count(&cut) <= operations.len()).then(|| cut_at(&cut, round_up(last, 1)))
 }
 

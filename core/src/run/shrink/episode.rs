@@ -53,7 +53,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         kept.extend(list_sent_before(scenario, suspect_at).into_iter().take(2));
     }
 
-    let mut operations = Vec::from_iter(kept.into_iter().map(|index| operations[index].clone()));
+    let mut operations: Vec<_> = kept.into_iter().map(|index| operations[index].clone()).collect();
     let first = operations.iter().map(|operation| operation.at).min()?;
     let mut shift = first.since(load_start(scenario) + MARGIN);
     for fault in &mut faults {
@@ -108,13 +108,13 @@ fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
 
     let Some(certain_at) = clues.certain_at else { return BTreeSet::new() };
     let last = scenario.faults.iter().filter(|fault| fault.at <= certain_at).max_by_key(|fault| fault.at);
-    BTreeSet::from_iter(last.and_then(|fault| find_hit(fault, clues)).or_else(|| find_last_sent(certain_at)))
+    last.and_then(|fault| find_hit(fault, clues)).or_else(|| find_last_sent(certain_at)).into_iter().collect()
 }
 
 /// Returns the indices of the requests before this time, the latest first.
 fn list_sent_before(scenario: &Scenario, time: Time) -> Vec<usize> {
     let operations = scenario.operations.as_deref().unwrap_or_default();
-    let mut indices = Vec::from_iter((0..operations.len()).filter(|index| operations[*index].at < time));
+    let mut indices: Vec<_> = (0..operations.len()).filter(|index| operations[*index].at < time).collect();
     indices.sort_by_key(|index| std::cmp::Reverse(operations[*index].at));
     indices
 }
@@ -137,7 +137,7 @@ fn select_faults(
     suspect_at: Time,
     extent: Extent,
 ) -> Vec<Fault> {
-    let fates = Vec::from_iter(suspects.iter().filter_map(|index| clues.record.fate_of(*index)));
+    let fates: Vec<_> = suspects.iter().filter_map(|index| clues.record.fate_of(*index)).collect();
     let is_concurrent = |fault: &&Fault| {
         fates.iter().any(|fate| fault.at <= fate.ended && end_of(fault).is_none_or(|end| end > fate.sent))
     };

@@ -132,7 +132,7 @@ impl<'a> Search<'a> {
         let roles = self.protocol.role_layout(&scenario.protocol);
         let mut shrinker =
             Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
-        for position in self.start {
+        if let Some(position) = self.start {
             shrinker.move_to(position);
         }
         let lost = lost_after_wipes(summary);
@@ -147,7 +147,7 @@ impl<'a> Search<'a> {
             trials: Trials::new(self.protocol, symptom, fault_free, scenario, summary, required_failures),
             controls: Controls::new(self.protocol, symptom, reference, original, fault_free),
             // Compared with a run of an external program, one of the reference costs nothing.
-            strict_controls: Vec::from_iter(scenario.program.is_some().then_some(Control::Solvable)),
+            strict_controls: scenario.program.is_some().then_some(Control::Solvable).into_iter().collect(),
             accepted: vec![Checkpoint { shrinker: shrinker.clone(), lost_after_wipes: lost.clone() }],
             shrinker,
             decided: IndexSet::default(),
@@ -268,7 +268,7 @@ impl SearchState<'_> {
                     self.trials.run_all(&batch);
                 } else {
                     let keyed = batch.into_iter().map(|(key, candidate)| KeyedCandidate(key, candidate));
-                    running.schedule(&Vec::from_iter(keyed));
+                    running.schedule(&keyed.into_iter().collect::<Vec<_>>());
                     if self.await_run(running, keep_going).is_break() {
                         return End::Stopped;
                     }

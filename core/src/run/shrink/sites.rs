@@ -302,7 +302,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         groups.remove(index);
         // Explicit operations ignore the weights of clients. But the same nodes must be excused from the
         // final request.
-        for group in groups.iter_mut() {
+        for group in &mut groups {
             group.clients = group.clients.filter(|weight| *weight == 0);
         }
         let candidate = Scenario { groups, ..scenario.clone() };

@@ -82,7 +82,7 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
                 }
             }
             Some(peers) => {
-                for peer in peers.iter() {
+                for peer in peers {
                     visit(*peer);
                 }
             }

@@ -261,7 +261,7 @@ impl<'a> CitationResolver<'a> {
         cited.retain(|(_, operation, _)| operation.invoked <= certain_at);
         let offending = cited.iter().position(|(role, ..)| *role == Role::Offending);
         let offender = offending.map(|position| cited[position].1.node).or(other_nodes.first().copied());
-        let mut nodes = IndexSet::from_iter(offender);
+        let mut nodes: IndexSet<_> = offender.into_iter().collect();
         nodes.extend(cited.iter().map(|(_, operation, _)| operation.node));
         nodes.extend(other_nodes.into_iter().take(MAX_OTHER_NODES));
         let request_keys: IndexSet<&Value> = cited.iter().flat_map(|(.., keys)| keys).collect();

@@ -248,7 +248,7 @@ impl ProgramIncidents {
             wrong_writes: _,
         } = self;
 
-        let mut texts = Vec::from_iter(identities.values_mut());
+        let mut texts: Vec<_> = identities.values_mut().collect();
         for failure in failures {
             texts.extend(failure.stderr.iter_mut().chain(&mut failure.last_input));
         }

@@ -31,7 +31,7 @@ impl Repeater {
         spawn_and_wait(
             STACK_BYTES,
             Box::new(move || {
-                for task in tasks.iter() {
+                for task in &tasks {
                     task();
                 }
             }),

@@ -165,7 +165,7 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
             && let Some(plan) = N::Workload::recovery_plan(self.load, self.sim.history())
         {
             let nodes = setup.members.iter().filter(|node| !excused.contains(node));
-            let targets = Vec::from_iter(nodes.map(|node| (at, node)));
+            let targets: Vec<_> = nodes.map(|node| (at, node)).collect();
             for read in &plan.reads {
                 self.sim.add_final_requests(read, ReadOrWrite::Reads, &targets, setup.timeout);
             }

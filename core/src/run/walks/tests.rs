@@ -165,7 +165,7 @@ fn walks_keep_to_the_kinds_the_delay_the_length_and_the_rate() {
             sent.len() <= usual.len() && sent.iter().zip(&usual).all(|(sent, usual)| sent.at >= usual.at)
         );
     }
-    assert_eq!(Vec::from_iter(names), ["pause", "wipe"]);
+    assert_eq!(names.into_iter().collect::<Vec<_>>(), ["pause", "wipe"]);
 }
 
 #[test]

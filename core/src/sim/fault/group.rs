@@ -58,7 +58,7 @@ impl FaultGroup {
 
     /// Returns one key for each group.
     pub fn list_keys() -> Vec<&'static str> {
-        let groups = BTreeSet::from_iter(KindRow::all().iter().filter_map(|row| row.group));
+        let groups: BTreeSet<_> = KindRow::all().iter().filter_map(|row| row.group).collect();
         groups.into_iter().map(FaultGroup::key).collect()
     }
 

@@ -60,8 +60,8 @@ impl LinkSet {
 impl FaultScope {
     /// Returns the scope with all members and the links between them.
     pub fn all(members: &Members) -> FaultScope {
-        let nodes = Vec::from_iter(members.iter());
-        let links = Vec::from_iter((nodes.len() > 1).then(|| LinkSet::Within(nodes.clone())));
+        let nodes: Vec<_> = members.iter().collect();
+        let links: Vec<_> = (nodes.len() > 1).then(|| LinkSet::Within(nodes.clone())).into_iter().collect();
         FaultScope {
             nodes: to_set(&nodes),
             links,
@@ -133,7 +133,7 @@ impl FaultScope {
                     LinkSet::ToClients(nodes) => Some(nodes),
                     LinkSet::Within(_) | LinkSet::Between(..) => None,
                 });
-                let linked = Vec::from_iter(linked);
+                let linked: Vec<_> = linked.into_iter().collect();
                 match pick(&linked, stream) {
                     Some(servers) if cut.is_some() => *nodes = to_set(servers),
                     Some(_) | None => {
@@ -172,7 +172,7 @@ impl FaultScope {
         fault.fault = match fault.fault {
             FaultKind::Partition(_) => draw_cut(pick(&self.links, stream)?, stream),
             FaultKind::Link(change) => {
-                let sides = Vec::from_iter(self.links.iter().filter_map(LinkSet::to_sides));
+                let sides: Vec<_> = self.links.iter().filter_map(LinkSet::to_sides).collect();
                 FaultKind::Link(LinkOverride { between: Some(pick(&sides, stream)?.clone()), ..change })
             }
             FaultKind::Reset(tcp) => FaultKind::Reset(TcpFault {
@@ -191,7 +191,7 @@ impl FaultScope {
             }
             FaultKind::PauseClients(_) => FaultKind::PauseClients(draw_some(&self.served, stream)),
             _ => {
-                let targets = Vec::from_iter(self.nodes.iter());
+                let targets: Vec<_> = self.nodes.iter().collect();
                 return (!targets.is_empty()).then(|| fault.map_nodes(|node| targets[node.index()]));
             }
         };

@@ -129,7 +129,7 @@ impl Nemesis {
         stream: &mut Stream,
     ) -> Vec<Fault> {
         if kind == NemesisKind::LongOutage {
-            return Vec::from_iter(draw_long_outage(fault_window, members, stream));
+            return draw_long_outage(fault_window, members, stream).into_iter().collect::<Vec<_>>();
         }
         // Under a light load, a log needs seconds to reach the end of its last block.
         if kind == NemesisKind::FullDisk && !fault_window.is_zero() && stream.below(3) == 0 {

@@ -198,8 +198,8 @@ mod tests {
     fn each_kind_of_the_schema_has_one_row() {
         let schema = schemars::schema_for!(NemesisKind).to_value();
         let kinds = schema["oneOf"].as_array().unwrap().iter().map(|kind| kind["const"].as_str().unwrap());
-        let mut in_schema = Vec::from_iter(kinds);
-        let mut in_table = Vec::from_iter(ROWS.iter().map(|row| row.name));
+        let mut in_schema: Vec<_> = kinds.into_iter().collect();
+        let mut in_table: Vec<_> = ROWS.iter().map(|row| row.name).collect();
         in_schema.sort_unstable();
         in_table.sort_unstable();
         assert_eq!(in_table, in_schema);

@@ -118,7 +118,8 @@ impl Reactor {
         let kept = effects.iter().skip(1).filter(|_| stream.below(4) > 0).count();
         effects.truncate(1 + kept);
         // A single kind of outage counts twice, because it may be quick or long.
-        if let [outage] = Vec::from_iter(effects.iter().copied().filter(|effect| effect.is_outage()))[..] {
+        if let [outage] = effects.iter().copied().filter(|effect| effect.is_outage()).collect::<Vec<_>>()[..]
+        {
             effects.push(outage);
         }
         // Requests after the last fault reveal its damage.
@@ -301,9 +302,8 @@ impl Reactor {
         let mut rules = Vec::<RuleState>::new();
         for _ in 0..stream.pick_one(&[1, 2, 2, 3, 3, 4]) {
             // These two follow from earlier faults.
-            let mut cues = Vec::from_iter(
-                self.known_cues.iter().copied().filter(|cue| ![Restart, NewBusiest].contains(cue)),
-            );
+            let mut cues: Vec<_> =
+                self.known_cues.iter().copied().filter(|cue| ![Restart, NewBusiest].contains(cue)).collect();
             if let Some(latest) = rules.last() {
                 cues.extend((self.members.len() > 1).then_some(NewBusiest));
                 cues.extend(latest.rule.is_outage().then_some([Restart; 2]).into_iter().flatten());

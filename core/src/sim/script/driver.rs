@@ -260,7 +260,7 @@ impl Stage {
             Target::Leader => absent.unwrap_or(busiest),
             Target::Follower => busiest,
         };
-        let others = Vec::from_iter(replicas.iter().copied().filter(|node| *node != excluded));
+        let others: Vec<_> = replicas.iter().copied().filter(|node| *node != excluded).collect();
         (!others.is_empty()).then(|| self.stream.pick_one(&others))
     }
 
@@ -297,7 +297,7 @@ impl Stage {
                 return to_power_losses(users, at, line.lasts.unwrap_or(TICK));
             }
         };
-        Vec::from_iter(fault)
+        fault.into_iter().collect()
     }
 }
 

@@ -139,7 +139,7 @@ impl Absence {
             Absence::Suspension => FaultKind::Suspend(own),
             Absence::Isolation => scope.to_isolation(node),
             Absence::Minority | Absence::Bridge | Absence::OneLinkCut => {
-                let mut peers = Vec::from_iter(scope.peers_of(node).iter());
+                let mut peers: Vec<_> = scope.peers_of(node).iter().collect();
                 stream.shuffle(&mut peers);
                 let sides = self.divide(node, peers).map(|side| Group::Nodes(NodeSet::from_nodes(side)));
                 FaultKind::Partition(Partition::Groups(sides.into()))

@@ -101,7 +101,7 @@ fn a_given_fault_follows_its_step_to_another_node_of_the_role() {
 
 #[test]
 fn the_next_leader_goes_when_the_last_one_returns() {
-    let events = Vec::from_iter((1..9).map(|millis| (at(millis), segment(APPS[0], DB, millis - 1))));
+    let events: Vec<_> = (1..9).map(|millis| (at(millis), segment(APPS[0], DB, millis - 1))).collect();
     let chain = vec![kill(Cue::End, Target::Node(APPS[0])), kill(Cue::End, Target::Leader)];
     let script = to_script(Rest::For(Span::from_millis(10)), vec![chain]);
     assert_eq!(play(vec![script], &events), faults([(10, "n1"), (40, "n2")]));

@@ -61,7 +61,7 @@ impl StepLog<'_> {
         };
         let mut usual = Vec::new();
         for (name, repetitions) in tasks {
-            let repetitions = Vec::from_iter(repetitions.into_values().filter(is_usual));
+            let repetitions: Vec<_> = repetitions.into_values().filter(is_usual).collect();
             if !repetitions.is_empty() {
                 usual.push(self.to_usual_task(name, repetitions));
             }
@@ -140,7 +140,7 @@ impl StepLog<'_> {
                 && matches!(other.event, StepEvent::Response(_))
         };
         let whole = self.steps.iter().filter(is_whole).filter_map(|other| repetitions.get(&other.repetition));
-        let mut lengths = Vec::from_iter(whole.map(Vec::len));
+        let mut lengths: Vec<_> = whole.map(Vec::len).collect();
         lengths.sort_unstable();
         lengths.get(lengths.len().checked_sub(1)? / 2)?.checked_sub(index + 1)
     }

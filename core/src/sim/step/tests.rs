@@ -91,7 +91,7 @@ fn requests_that_overlap_have_the_same_steps_on_any_node_of_a_role() {
 
     for request in [0, 1] {
         let own = steps.iter().filter(|step| step.request == Some(request));
-        assert_eq!(Vec::from_iter(own.map(|step| finder.name_of(step))), STEPS_OF_ADD);
+        assert_eq!(own.map(|step| finder.name_of(step)).collect::<Vec<_>>(), STEPS_OF_ADD);
     }
 }
 
@@ -106,7 +106,7 @@ fn work_after_the_response_belongs_to_its_request_and_work_without_a_cause_to_a_
 
     let names = steps[10..].iter().map(|step| format!("{}: {}", finder.task_of(step), finder.name_of(step)));
     assert_eq!(
-        Vec::from_iter(names),
+        names.into_iter().collect::<Vec<_>>(),
         [
             "add: app receives from app #1",
             "timers of app: db receives from app #1",
@@ -118,14 +118,14 @@ fn work_after_the_response_belongs_to_its_request_and_work_without_a_cause_to_a_
 #[test]
 fn a_step_that_few_repetitions_have_is_rare() {
     let removal = FileOperation::new(FileCall::Remove, "data/log".to_owned());
-    let mut events =
-        Vec::from_iter((0..10).flat_map(|index| list_events(index, APPS[0], 100 + 10 * index as u64)));
+    let mut events: Vec<_> =
+        (0..10).flat_map(|index| list_events(index, APPS[0], 100 + 10 * index as u64)).collect();
     events.insert(97, (at(195), TraceEvent::File(DB, &removal)));
     let mut finder = new_finder();
     let steps = find_steps(&mut finder, &events);
 
     let rare = steps.iter().filter(|step| step.is_rare).map(|step| finder.name_of(step));
-    assert_eq!(Vec::from_iter(rare), ["db removes a file #1"]);
+    assert_eq!(rare.into_iter().collect::<Vec<_>>(), ["db removes a file #1"]);
 }
 
 #[test]

@@ -69,7 +69,7 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
     let text = string("text")?;
     let values = fields.get("values").map(|values| values.get()).filter(|values| *values != "[]");
     let values = values.map(|values| format!("values {}", shorten(&printable(values), "", 0)));
-    Some(CarriedText { head: printable(&text), fields: Vec::from_iter(values) })
+    Some(CarriedText { head: printable(&text), fields: values.into_iter().collect() })
 }
 
 /// Replaces the `Debug` texts in a state, such as that of an `Opaque`, with JSON of the same structure.

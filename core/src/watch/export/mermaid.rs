@@ -173,10 +173,10 @@ impl Diagram {
         clients.sort();
         nodes.sort();
         let mut names: Vec<String> = clients.iter().map(ToString::to_string).collect();
-        for node in nodes.iter() {
+        for node in &nodes {
             names.push(node.to_string());
         }
-        for name in names.iter() {
+        for name in &names {
             _ = writeln!(text, "  participant {name}");
         }
         let all_participants = match (names.first(), names.last()) {

@@ -167,7 +167,7 @@ impl Recorder {
         self.recording.news.clear();
         self.recording.missed.clear();
         self.last_reads.clear();
-        for operation in self.recording.operations.iter_mut() {
+        for operation in &mut self.recording.operations {
             operation.value = None;
         }
         self.ack_times.clear();

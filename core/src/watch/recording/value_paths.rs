@@ -91,7 +91,7 @@ impl ValuePaths {
             }
         } else if json.starts_with('[') {
             let items = serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
-            for item in items.iter() {
+            for item in &items {
                 self.scan(item.get(), path.child(""), depth + 1, values, matches);
             }
         } else if json.starts_with('{') {

@@ -197,14 +197,14 @@ impl ValueTable {
 
     /// Records that a node lost all values.
     pub(super) fn wipe(&mut self, node: NodeId) {
-        for tracked in self.values.iter_mut() {
+        for tracked in &mut self.values {
             _ = tracked.holders.remove(node.index());
         }
         self.known_counts.retain(|(holder, _), _| *holder != node);
     }
 
     pub(super) fn clear_holders(&mut self) {
-        for tracked in self.values.iter_mut() {
+        for tracked in &mut self.values {
             tracked.holders = BitSet::default();
         }
     }

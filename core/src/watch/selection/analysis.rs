@@ -504,7 +504,7 @@ fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[S
             ([], Some(cited)) => find_numbers(&focus.cited[cited].outcome_text),
             (numbers, _) => numbers.to_vec(),
         };
-        Vec::from_iter(numbers.iter().map(|number| number.value).collect::<IndexSet<_>>())
+        numbers.iter().map(|number| number.value).collect::<IndexSet<_>>().into_iter().collect::<Vec<_>>()
     };
     let writes = requests.iter().filter(|request| request.is_write());
     if values.is_empty() {
@@ -542,7 +542,7 @@ fn find_differing_writes<'a>(writes: Vec<&'a Request>, texts: &Texts, focus: &Fo
     }
     let [first, second] = &focus.cited[..] else { return Vec::new() };
     let [first, second] = [first, second]
-        .map(|read| Vec::from_iter(find_numbers(&read.outcome_text).iter().map(|number| number.value)));
+        .map(|read| find_numbers(&read.outcome_text).iter().map(|number| number.value).collect::<Vec<_>>());
     let mut differing: IndexSet<u64> = first.iter().chain(&second).copied().collect();
     differing.retain(|value| first.contains(value) != second.contains(value));
     if differing.is_empty() {
@@ -589,7 +589,7 @@ fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
         }
     }
     nodes.sort_unstable();
-    Vec::from_iter(nodes)
+    nodes.into_iter().collect()
 }
 
 fn find_faults(entries: &[Entry]) -> IndexMap<usize, FaultPeriod<'_>> {

@@ -39,7 +39,11 @@ pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
     let mut add = |position, subject, nodes| candidates.push(Candidate { position, subject, nodes });
     for (index, request) in analysis.requests.iter().enumerate() {
         let nodes = request.positions().filter_map(|position| analysis.entries[position].event.actor());
-        add(request.invoke, Subject::Request(index), Vec::from_iter(nodes.collect::<IndexSet<_>>()));
+        add(
+            request.invoke,
+            Subject::Request(index),
+            nodes.collect::<IndexSet<_>>().into_iter().collect::<Vec<_>>(),
+        );
     }
     for (index, period) in analysis.faults.iter().filter(|(_, period)| has_effect(analysis, period)) {
         add(period.begin, Subject::FaultBegins(*index), Vec::new());

@@ -143,7 +143,7 @@ fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
         && focus.values.is_empty()
         && analysis.first_unanswered().is_none();
     let concerned = &focus.nodes[..focus.nodes.len().min(2)];
-    for node in IndexSet::from_iter(concerned.iter().chain(cluster)) {
+    for node in concerned.iter().chain(cluster).collect::<IndexSet<_>>() {
         let mut distance = if is_about_a_moment { 2 * EARLIER } else { 0 };
         if !concerned.contains(node) {
             distance += weigh(cluster.len() - 1);

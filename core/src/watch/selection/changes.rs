@@ -107,7 +107,7 @@ fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
 
 /// Returns the changes of one handler in one text. If they are many, it names those that are rare in the run.
 pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize>) -> String {
-    let mut rarest = Vec::from_iter(0..changes.len());
+    let mut rarest: Vec<_> = (0..changes.len()).collect();
     rarest.sort_by_key(|index| counts.get(&changes[*index].kind).copied());
     let mut length = 0;
     let fitting = rarest.iter().take_while(|index| {
@@ -117,7 +117,7 @@ pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize
     rarest.truncate(fitting.count().max(1));
     rarest.sort_unstable();
 
-    let mut texts = Vec::from_iter(rarest.iter().map(|index| changes[*index].text.clone()));
+    let mut texts: Vec<_> = rarest.iter().map(|index| changes[*index].text.clone()).collect();
     if changes.len() >= MAX_CHANGES {
         texts.push("many more".to_owned());
     } else if texts.len() < changes.len() {
@@ -192,7 +192,7 @@ mod tests {
 
     fn describe(old: Json, new: Json) -> String {
         let changes = list_changes(&expand_debug_texts(old), &expand_debug_texts(new));
-        Vec::from_iter(changes.into_iter().map(|change| change.text)).join(", ")
+        changes.into_iter().map(|change| change.text).collect::<Vec<_>>().join(", ")
     }
 
     #[test]

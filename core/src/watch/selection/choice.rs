@@ -65,7 +65,7 @@ pub fn choose<'a>(
 
 impl<'a> Choice<'a, '_> {
     fn count_rows(&self) -> usize {
-        count_rows(self.analysis, self.calls, &Vec::from_iter(self.chosen.values().copied()))
+        count_rows(self.analysis, self.calls, &self.chosen.values().copied().collect::<Vec<_>>())
     }
 
     fn has_enough_like(&self, candidate: &Candidate) -> bool {

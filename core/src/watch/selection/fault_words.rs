@@ -93,7 +93,7 @@ fn describe_links(change: &LinkOverride, cluster: &[NodeId]) -> String {
         change.loss.map(|loss| format!("get lost ({} %)", percent(loss))),
         change.duplicate.map(|duplicate| format!("arrive twice ({} %)", percent(duplicate))),
     ];
-    format!("messages{links} {}", Vec::from_iter(effects.into_iter().flatten()).join(" or "))
+    format!("messages{links} {}", effects.into_iter().flatten().collect::<Vec<_>>().join(" or "))
 }
 
 fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {

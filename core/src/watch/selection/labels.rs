@@ -352,7 +352,7 @@ fn label_http(fields: &Fields<'_>) -> Option<Label> {
     let steps: Vec<Fields<'_>> = serde_json::from_str(then.get()).unwrap_or_default();
     let describe = |step: &Fields<'_>| {
         let words = ["method", "path", "body"].into_iter().filter_map(|key| as_string(step.get(key)?.get()));
-        format!(", then {}", short_text(Vec::from_iter(words).join(" ").trim()))
+        format!(", then {}", short_text(words.into_iter().collect::<Vec<_>>().join(" ").trim()))
     };
     Some(Label::plain(first.to_string() + &steps.iter().map(describe).collect::<String>()))
 }
@@ -366,7 +366,10 @@ fn label_http_message(fields: &Fields<'_>) -> Option<Label> {
         }
     };
     let body = string("body").filter(|body| !body.trim().is_empty());
-    Some(Label { head: short_text(&head), fields: Vec::from_iter(body.map(|body| short_text(body.trim()))) })
+    Some(Label {
+        head: short_text(&head),
+        fields: body.map(|body| short_text(body.trim())).into_iter().collect(),
+    })
 }
 
 fn as_string(json: &str) -> Option<String> {

@@ -89,7 +89,7 @@ pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Writte
             None => written.values.iter().filter(has).count() >= written.values.len().clamp(1, 2),
         };
         let is_readable = matches!(text.content, Content::Readable | Content::Words);
-        Vec::from_iter((0..followed.len()).filter(|index| is_readable && carries(&followed[*index])))
+        (0..followed.len()).filter(|index| is_readable && carries(&followed[*index])).collect::<Vec<_>>()
     };
     (0..entries.len()).map(mentions).collect()
 }

@@ -77,9 +77,9 @@ impl Fold {
     }
 
     fn to_label(&self, analysis: &Analysis<'_>) -> Label {
-        fold_labels(&Vec::from_iter(
-            self.positions.iter().map(|position| &analysis.texts.at(*position).label),
-        ))
+        fold_labels(
+            &self.positions.iter().map(|position| &analysis.texts.at(*position).label).collect::<Vec<_>>(),
+        )
     }
 }
 
@@ -251,7 +251,7 @@ impl<'a> Layout<'a> {
     /// Returns these rows and those of the calls. If there are fewer than `max_rows`, long gaps of time get a
     /// row, too.
     pub fn to_selection(&self, calls: &CallRows, max_rows: usize) -> Selection {
-        let call_times = Vec::from_iter(calls.rows.iter().map(|(_, row)| row.at));
+        let call_times: Vec<_> = calls.rows.iter().map(|(_, row)| row.at).collect();
         let times = self.list_times(&call_times);
         let mut writer = RowWriter::new(self.analysis, calls, self.chosen, self.choose_format(&call_times));
 
@@ -339,7 +339,7 @@ impl<'a> RowWriter<'a> {
         lanes.extend(analysis.focus.problem.as_ref().and(analysis.focus.nodes.first()));
         lanes.extend(calls.lanes.keys());
         lanes.extend((calls.has_clients && !clients.is_empty()).then_some(CLIENT_LANE));
-        let mut lanes = Vec::from_iter(lanes);
+        let mut lanes: Vec<_> = lanes.into_iter().collect();
         lanes.sort_by_cached_key(|lane| calls.rank_lane(*lane));
         RowWriter {
             analysis,
@@ -431,7 +431,7 @@ impl<'a> RowWriter<'a> {
             Some(_) if focus.offending.is_some() => None,
             node => node.copied(),
         };
-        let shape = Shape::Marks(mark, Vec::from_iter(lane));
+        let shape = Shape::Marks(mark, lane.into_iter().collect::<Vec<_>>());
         Some(Row { at, is_offending: true, ..self.new_row(last, shape, Label::plain(text), &[]) })
     }
 
@@ -458,7 +458,7 @@ impl<'a> RowWriter<'a> {
             nodes.sort_unstable();
             if receivers.len() == 1 { text } else { format!("{}: {text}", NodeSet::from_nodes(nodes)) }
         };
-        Vec::from_iter(nodes_by_text.into_iter().map(describe)).join("; ")
+        nodes_by_text.into_iter().map(describe).collect::<Vec<_>>().join("; ")
     }
 
     fn row(&mut self, items: &[Item<'_>]) -> Row {
@@ -599,7 +599,8 @@ impl<'a> RowWriter<'a> {
             text += &format!(" until {}", self.time(end));
         }
         let dropped = format!("{} messages dropped", format_thousands(period.dropped as u64));
-        let remarks = Vec::from_iter((period.dropped > 1 && self.analysis.is_whole).then_some(dropped));
+        let remarks: Vec<_> =
+            (period.dropped > 1 && self.analysis.is_whole).then_some(dropped).into_iter().collect();
         self.shown.faults += 1;
         self.new_row(period.begin, Shape::Fault, Label::plain(text), &remarks)
     }
@@ -659,7 +660,7 @@ impl<'a> RowWriter<'a> {
         self.shown.faults += if is_fault(life) { nodes.len() } else { 0 };
         self.new_row(
             position,
-            Shape::Marks(Mark::Becomes(state), Vec::from_iter(nodes)),
+            Shape::Marks(Mark::Becomes(state), nodes.into_iter().collect::<Vec<_>>()),
             Label::plain(text),
             &[],
         )
@@ -740,15 +741,17 @@ impl<'a> RowWriter<'a> {
                 self.shown.add(&entries[item.position].event, count);
             }
         }
-        let shape =
-            Shape::Marks(if note == Note::Log { Mark::Log } else { Mark::Note }, Vec::from_iter(nodes));
+        let shape = Shape::Marks(
+            if note == Note::Log { Mark::Log } else { Mark::Note },
+            nodes.into_iter().collect::<Vec<_>>(),
+        );
         let remark = match note {
             Note::File { syncs: true, .. } => self.describe_sync(position),
             _ => self.describe_repeats(&fold),
         };
         Row {
             is_fatal_line: items.iter().any(|item| analysis.fatal_line == Some(item.position)),
-            ..self.new_row(position, shape, label, &Vec::from_iter(remark))
+            ..self.new_row(position, shape, label, &remark.into_iter().collect::<Vec<_>>())
         }
     }
 
@@ -795,8 +798,8 @@ impl<'a> RowWriter<'a> {
         let analysis = self.analysis;
         let position = items[0].position;
         let undrawn = self.list_undrawn(items[0]);
-        let series =
-            Vec::from_iter(items.iter().filter_map(|item| item.series()).chain(undrawn.iter().copied()));
+        let series: Vec<_> =
+            items.iter().filter_map(|item| item.series()).chain(undrawn.iter().copied()).collect();
         let fold = Fold::new(analysis, &series);
         self.shown.messages += fold.positions.len();
 
@@ -862,7 +865,7 @@ impl<'a> RowWriter<'a> {
             text += &format!("; the run is too long to keep its messages after {}", self.format.format(at));
         }
         let omitted = (!text.is_empty()).then(|| format!("not shown: {text}"));
-        Vec::from_iter(omitted.into_iter().chain(self.calls.advice.clone())).join("; ")
+        omitted.into_iter().chain(self.calls.advice.clone()).collect::<Vec<_>>().join("; ")
     }
 }
 

@@ -226,7 +226,7 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
         }
     }
 
-    let mut steps = Vec::from_iter(steps.into_values());
+    let mut steps: Vec<_> = steps.into_values().collect();
     steps.sort_by_key(|step| step.at);
     steps
 }

@@ -505,7 +505,7 @@ impl Observer for Timeline {
             TraceEvent::WritesLost(node) => self.push(now, Event::Life(node, Life::LosesWrites)),
             TraceEvent::FilesLost(node, text) => {
                 let event = Event::Life(node, Life::LosesWrites);
-                let losses = Vec::from_iter(split_losses(text)).join("\n");
+                let losses = split_losses(text).collect::<Vec<_>>().join("\n");
                 self.entries.push(Entry::new(now, self.serial, event, &losses));
             }
             TraceEvent::ChangeLost(_, change) => self.push_lost_change(change),

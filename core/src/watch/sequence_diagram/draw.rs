@@ -63,7 +63,7 @@ pub(super) fn draw(selection: &Selection, style: DiagramStyle) -> Vec<String> {
     }
     let width = style.width.max(MIN_WIDTH);
     let layout = Layout::new(selection, style, width);
-    let mut lines = Vec::from_iter(layout.header(style.lines >= MIN_LINES_FOR_FOOTER));
+    let mut lines: Vec<_> = layout.header(style.lines >= MIN_LINES_FOR_FOOTER).into_iter().collect();
     for index in 0..selection.rows.len() {
         lines.extend(layout.row(index));
     }
@@ -288,7 +288,10 @@ fn name_nodes(selection: &Selection, shape: &Shape) -> String {
         nodes.sort_unstable();
         nodes.dedup();
         if selection.has_clients {
-            return Vec::from_iter(nodes.iter().map(|node| &*selection.names[selection.lane_of(*node)]))
+            return nodes
+                .iter()
+                .map(|node| &*selection.names[selection.lane_of(*node)])
+                .collect::<Vec<_>>()
                 .join(", ");
         }
         NodeSet::from_nodes(nodes).to_string()

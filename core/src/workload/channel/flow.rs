@@ -25,7 +25,7 @@ impl Connection {
 
 pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec<Connection> {
     let is_change = |event: &Event| matches!(event, Event::Connected | Event::Disconnected);
-    let mut changes = Vec::from_iter(events.iter().copied().filter(|(.., event)| is_change(event)));
+    let mut changes: Vec<_> = events.iter().copied().filter(|(.., event)| is_change(event)).collect();
     changes.extend(
         context.crashes.iter().chain(context.wipes).map(|(node, at)| (*at, *node, Event::Disconnected)),
     );
@@ -96,8 +96,8 @@ impl<'a> Flow<'a> {
         receiver: NodeId,
         requests: impl Iterator<Item = &'a Sending>,
     ) -> Flow<'a> {
-        let sent = BTreeMap::from_iter(requests.map(|entry| (message_of(entry).id, entry)));
-        let mut accepted = Vec::from_iter(sent.values().copied());
+        let sent: BTreeMap<_, _> = requests.map(|entry| (message_of(entry).id, entry)).collect();
+        let mut accepted: Vec<_> = sent.values().copied().collect();
         accepted.retain(|entry| is_accepted(entry) && connection.contains(entry.invoked.at));
         accepted.sort_by_key(|entry| entry.completed);
         Flow {

@@ -25,7 +25,7 @@ impl Sums {
         // Add small deltas first: their ranges merge, so large deltas have fewer ranges to duplicate.
         optional.sort_by_key(|delta| delta.unsigned_abs());
         let mut sums = Sums { ranges: vec![(definite, definite)], is_exact: true };
-        for delta in optional.iter() {
+        for delta in &optional {
             sums.add_optional((*delta).into());
         }
         sums

@@ -123,7 +123,7 @@ impl<'a> KeyLog<'a> {
             let (_, owner) = same_offset[0];
             self.ranked.push(owner);
             widen_range(&mut self.messages[owner].owned_ranks, rank);
-            for (_, index) in same_offset.iter() {
+            for (_, index) in same_offset {
                 widen_range(&mut self.messages[*index].all_ranks, rank);
             }
         }

@@ -314,7 +314,7 @@ pub(super) fn missing_messages<'a>(final_polls: &[&'a Entry], logs: &KeyLogs<'a>
         for (key, messages) in polled_messages(poll).into_iter().flatten() {
             let log = logs.log(key);
             let seen = seen_by_key.entry(key).or_insert_with(|| vec![false; log.messages().count()]);
-            for (_, message) in messages.iter() {
+            for (_, message) in messages {
                 seen[log.index_of(message)] = true;
             }
         }

@@ -30,7 +30,7 @@ pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
         ended: write.acknowledged.map(|end| end.index * count + number),
         certainty: if write.acknowledged.is_some() { Certainty::Definite } else { Certainty::Indeterminate },
     };
-    let mut ops = Vec::from_iter((0..).zip(writes).map(to_op));
+    let mut ops: Vec<_> = (0..).zip(writes).map(to_op).collect();
     ops.sort_by_key(|op| op.invoked);
 
     let end = ops.iter().map(|op| op.ended.unwrap_or(op.invoked)).max().unwrap_or_default();

@@ -53,7 +53,7 @@ pub(super) fn check(
             continue;
         }
         let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
-        let mut missing = Vec::from_iter(live.iter());
+        let mut missing: Vec<_> = live.iter().collect();
         missing.retain(|peer| !is_listed(*peer) && components.must_list(node, *peer));
         let may_list =
             |peer| liveness.may_have_left(peer) || (live.contains(peer) && components.may_list(node, peer));
@@ -100,7 +100,7 @@ impl ConnectedComponents<'_> {
         if permanent_cuts.is_empty() {
             return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
         }
-        let nodes = Vec::from_iter(live.iter());
+        let nodes: Vec<_> = live.iter().collect();
         let id_count = nodes.last().map_or(0, |last| last.index() + 1);
         let mut components = ConnectedComponents { permanent_cuts, component_of: vec![UNVISITED; id_count] };
         for (component, start) in (0..).zip(&nodes) {

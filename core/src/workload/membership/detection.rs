@@ -126,7 +126,7 @@ impl<'a> Detection<'a> {
         let mut detection = Detection { read_times, needless_renewals, ..Detection::default() };
         detection.measure_delays(&beliefs, liveness);
         for (node, changes) in &beliefs.changes {
-            for change in changes.iter() {
+            for change in changes {
                 detection.count_change(*node, change, liveness, faults);
             }
         }

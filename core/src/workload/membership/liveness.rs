@@ -138,7 +138,7 @@ impl NodeLiveness<'_> {
             let to = readmitted_at.map_or(Time::MAX, |time| log.next_start(node, time).unwrap_or(time));
             absences.push(Absence { node, from: sent_at, to, has_left });
         }
-        let certainly_left = Listed::from_iter(certainly_left);
+        let certainly_left: Listed = certainly_left.into_iter().collect();
         let maybe_left = maybe_left.into_iter().filter(|node| !certainly_left.contains(*node)).collect();
         NodeLiveness { members, absences: merge_absences(absences), maybe_left }
     }

@@ -446,7 +446,7 @@ impl<'a> SetHistory<'a> {
         strict: &'b Strict,
     ) -> impl Iterator<Item = (&'a Value, Time, Time)> + 'b {
         let mut forgiven = IndexSet::default();
-        for (value, _) in strict.forgiven.iter() {
+        for (value, _) in &strict.forgiven {
             _ = forgiven.insert(value);
         }
         self.elements.values().filter_map(move |element| {

@@ -41,7 +41,7 @@ impl Holdings<'_> {
         // `lost`.
         let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
         for (index, (value, lacking)) in lost.iter().enumerate() {
-            for node in lacking.iter() {
+            for node in lacking {
                 _ = never_shown.insert((value, *node), index);
             }
         }

@@ -128,7 +128,7 @@ impl<'a> Graph<'a> {
     pub(super) fn new(txns: &[Transaction], links: &[TxnLink<'a>], ordering: TxnOrdering) -> Graph<'a> {
         let txn_ids: Vec<usize> = (0..txns.len()).collect();
         let mut outgoing = vec![Vec::new(); txn_ids.len()];
-        for link in links.iter() {
+        for link in links {
             outgoing[link.from].push(*link);
         }
         Graph { links: outgoing, timelines: Timelines::new(txns, &txn_ids, ordering), txn_ids }
@@ -215,7 +215,7 @@ impl<'a> Graph<'a> {
 /// Returns the number of vertices in each component. `components` holds the component of each vertex.
 pub(super) fn component_sizes(components: &[usize]) -> Vec<usize> {
     let mut sizes = vec![0; components.iter().max().map_or(0, |max| max + 1)];
-    for component in components.iter() {
+    for component in components {
         sizes[*component] += 1;
     }
     sizes

@@ -20,7 +20,7 @@ pub(super) fn plan<S: Store>(
 ) -> RecoveryPlan<Request<S>, Response<S>> {
     let writes = || history.iter().flat_map(writes_of);
     let Some((last_key, _)) = writes().last() else { return RecoveryPlan::default() };
-    let keys: Vec<&Value> = IndexSet::from_iter(writes().map(|(key, _)| key)).into_iter().collect();
+    let keys: Vec<&Value> = writes().map(|(key, _)| key).collect::<IndexSet<_>>().into_iter().collect();
     let read = |keys: &[&Value]| Request::Txn {
         txn: keys.iter().map(|key| Step::Read { key: (*key).clone(), seen: None }).collect(),
     };

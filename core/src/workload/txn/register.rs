@@ -171,7 +171,7 @@ impl<'a> RegisterVersions<'a, '_> {
             if let Some(writer) = self.writer(before) {
                 evidence.add_link(edge(writer, Dependency::Ww));
             }
-            for reader in readers(Some(before)).iter() {
+            for reader in readers(Some(before)) {
                 evidence.add_link(edge(*reader, Dependency::Rw));
             }
         }
@@ -206,7 +206,7 @@ impl<'a> RegisterVersions<'a, '_> {
             if let Some(writer) = writer.filter(|_| !is_proved_by_writers) {
                 evidence.add_link(edge(writer, Dependency::Ww));
             }
-            for reader in readers(Some(older)).iter() {
+            for reader in readers(Some(older)) {
                 evidence.add_link(edge(*reader, Dependency::Rw));
             }
         }
@@ -326,7 +326,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 evidence.report(Kind::CyclicVersions, &txns, text);
                 return None;
             }
-            for version in path.iter() {
+            for version in &path {
                 _ = acyclic.insert(*version);
             }
         }

@@ -49,7 +49,7 @@ pub(super) fn session_pairs<'a>(txns: &[Transaction], mut uses: Vec<VersionUse<'
 /// The newer version of each returned pair is the older version of the next.
 pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
     let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>> = IndexMap::default();
-    for pair in pairs.iter() {
+    for pair in pairs {
         successors.entry(pair.older).or_default().push(pair);
     }
     // Depth-first search. `on_path` is the stack: each version with the index of its next edge to try.

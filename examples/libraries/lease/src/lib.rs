@@ -41,7 +41,7 @@ impl Heartbeat {
         Heartbeat {
             sent: SystemTime::now(),
             numbers: [rand::random(), rand_0_9::random(), rand_0_8::random(), of_system, of_system_call],
-            orders: [Vec::from_iter(HashSet::<u8>::from_iter(0..8)), Vec::from_iter(stored.iter().copied())],
+            orders: [(0..8).collect::<HashSet<u8>>().into_iter().collect(), stored.iter().copied().collect()],
         }
     }
 }
@@ -98,7 +98,7 @@ impl Node for Member {
     }
 
     fn to_durable(&self) -> Self::Durable {
-        Opaque(HashSet::from_iter(self.stored.iter().copied()))
+        Opaque(self.stored.iter().copied().collect::<HashSet<_>>())
     }
 
     fn inspect_state(&self) -> impl Serialize {

@@ -34,7 +34,7 @@ impl Node for Server {
             None => (raftbare::Node::start(id), Values::new()),
         };
         if raft.current_term().get() == 0 && ctx.nodes().iter().next() == Some(ctx.me()) {
-            raft.create_cluster(&Vec::from_iter(ctx.nodes().iter().map(to_raft_id)));
+            raft.create_cluster(&ctx.nodes().iter().map(to_raft_id).collect::<Vec<_>>());
         }
         let mut server = Server { raft, values, proposals: Proposals::default(), applied: 0 };
         server.flush(ctx);

@@ -300,7 +300,7 @@ impl DiskCall<'_, '_> {
             Some(((disk.inode(inode.parse().ok()?), offset + from - start..offset + to - start), path))
         };
         let (ranges, paths): (Vec<_>, Vec<_>) = maps.lines().filter_map(mapped_bytes).unzip();
-        let paths = Vec::from_iter(paths.iter().map(PathBuf::as_path));
+        let paths: Vec<_> = paths.iter().map(PathBuf::as_path).collect();
         if ranges.is_empty() { Ok(None) } else { self.begin_sync(SyncTarget::Data(ranges), &paths, 0) }
     }
 }

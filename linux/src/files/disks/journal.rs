@@ -291,7 +291,7 @@ impl Disk {
     pub(super) fn drop_durable_name(&mut self, folder: Inode, name: OsString) {
         let step = self.journal.next_step();
         let target = self.commit_entry(Entry { folder, name, target: None }, step);
-        self.release(Vec::from_iter(target));
+        self.release(target.into_iter().collect::<Vec<_>>());
     }
 
     /// Removes and returns the changes that are not durable.

@@ -227,7 +227,7 @@ impl Disk {
         let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
             return Ok(files);
         };
-        let mut entries = Vec::from_iter(fs::read_dir(&lower.original).into_iter().flatten().flatten());
+        let mut entries: Vec<_> = fs::read_dir(&lower.original).into_iter().flatten().flatten().collect();
         entries.retain(|entry| !lower.decided.contains(&entry.file_name()));
         entries.sort_by_cached_key(fs::DirEntry::file_name);
 
@@ -258,7 +258,7 @@ impl Disk {
     /// The working directory stays, because a disk may be mounted there.
     pub(super) fn undo_changes_in(&mut self, original: &str) -> io::Result<()> {
         let host = self.root().join(HOST);
-        let kept = PathBuf::from_iter(host.iter().chain(self.project.real().iter().skip(1)));
+        let kept: PathBuf = host.iter().chain(self.project.real().iter().skip(1)).collect();
         // The node may have replaced a folder on the way by a link to the machine.
         let mut pending = Some(host.join(&original[1..]))
             .filter(|folder| folder.canonicalize().is_ok_and(|real| real == *folder));

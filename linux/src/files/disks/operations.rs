@@ -82,7 +82,7 @@ impl Disk {
                 .collect(),
             SyncTarget::Everything => vec![Operation::new(FileCall::SyncAll, &[])],
         };
-        for operation in operations.iter() {
+        for operation in &operations {
             self.push_operation(operation.clone());
         }
         operations

@@ -83,7 +83,7 @@ impl Disk {
         losses.splice(..0, renamings.into_iter().map(describe_change));
         losses.extend(others.into_iter().map(describe_change));
 
-        let distinct = Vec::from_iter(IndexSet::from_iter(losses));
+        let distinct: Vec<_> = losses.into_iter().collect::<IndexSet<_>>().into_iter().collect();
         Ok((!distinct.is_empty()).then(|| distinct.join("; ")))
     }
 

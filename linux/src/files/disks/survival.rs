@@ -39,8 +39,13 @@ impl Content {
         if versions.is_empty() || stream.below(3) == 0 {
             return;
         }
-        let steps =
-            Vec::from_iter(BTreeSet::from_iter(versions.values().flatten().map(|version| version.step)));
+        let steps: Vec<_> = versions
+            .values()
+            .flatten()
+            .map(|version| version.step)
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect();
         let last_step = if stream.below(2) == 0 { u64::MAX } else { *pick(&steps, stream) };
         versions.retain(|number, versions| {
             let limit = if model == DiskModel::Strict { u64::MAX } else { self.find_limit(*number, lost) };
@@ -67,7 +72,7 @@ impl Content {
     pub(super) fn restore(&mut self, file: &File) -> io::Result<u64> {
         let durable = &self.durable;
         let written_size = file.metadata()?.len();
-        let mut numbers = BTreeSet::from_iter(durable.list_pages());
+        let mut numbers: BTreeSet<_> = durable.list_pages().collect();
         visit_pages(file, &to_pages(&WHOLE_FILE), |number, page| {
             _ = if page == durable.page(number) { numbers.remove(&number) } else { numbers.insert(number) };
             Ok(())
@@ -101,7 +106,7 @@ fn pick<'a, T>(items: &'a [T], stream: &mut Stream) -> &'a T {
 fn keep_pages(image: &mut Image, versions: &Versions, first_lost_step: u64, stream: &mut Stream) {
     let committed = versions.values().flatten().filter(|version| version.step < first_lost_step);
     let ends = committed.map(|version| version.end).filter(|end| *end > image.size);
-    let sizes = Vec::from_iter(BTreeSet::from_iter(ends.chain([image.size])));
+    let sizes: Vec<_> = ends.chain([image.size]).collect::<BTreeSet<_>>().into_iter().collect();
     let choices = [image.size, *pick(&sizes, stream), sizes[sizes.len() - 1]];
     let size = *pick(&choices, stream);
     let is_torn = stream.below(2) == 0;

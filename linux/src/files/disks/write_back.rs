@@ -276,7 +276,7 @@ impl Disk {
 
     /// Records that all processes of the node have ended.
     pub(super) fn close_all(&mut self) -> io::Result<()> {
-        let files = Vec::from_iter(self.nameless.union(&self.truncated).copied());
+        let files: Vec<_> = self.nameless.union(&self.truncated).copied().collect();
         files.into_iter().try_for_each(|file| self.close(file))
     }
 }

@@ -88,7 +88,7 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
     if !degree.is_multiple_of(2) {
         edges.extend((0..count / 2).map(|i| [ring[i], ring[i + count / 2]]));
     }
-    for [a, b] in edges.iter() {
+    for [a, b] in &edges {
         link(links, *a, *b);
     }
     // The first `count` edges form the ring, and stay in place.

@@ -302,7 +302,7 @@ mod tests {
             let in_buckets: Vec<u32> =
                 entries().filter(|(_, hash)| buckets.contains(&(*hash % modulus))).map(|(pos, _)| pos).collect();
             prop_assert_eq!(index.positions_in(modulus, &buckets), in_buckets.clone());
-            let expected = Vec::from_iter(in_buckets.iter().map(|pos| hashes[*pos as usize]));
+            let expected: Vec<_> = in_buckets.iter().map(|pos| hashes[*pos as usize]).collect();
             prop_assert_eq!(index.fingerprints_in(modulus, &buckets), expected);
             let mut sample: Vec<u64> = hashes.iter().copied().step_by(7).collect();
             sample.extend([sample.first().copied().unwrap_or(3), 3]);
@@ -310,7 +310,7 @@ mod tests {
                 entries().filter(|(_, hash)| sample.contains(hash)).map(|(pos, _)| pos).collect();
             prop_assert_eq!(index.find_by_fingerprints(&sample, |pos| pos), in_sample.clone());
             let (local_only, missing) = index.diff_buckets(modulus, &buckets, &sample, |pos| pos);
-            prop_assert_eq!(local_only, Vec::from_iter(in_buckets.into_iter().filter(|pos| !in_sample.contains(pos))));
+            prop_assert_eq!(local_only, in_buckets.into_iter().filter(|pos| !in_sample.contains(pos)).collect::<Vec<_>>());
             prop_assert!(missing.iter().all(|hash| !hashes.contains(hash)) && missing.contains(&3));
         }
     }

@@ -299,7 +299,7 @@ mod tests {
     #[test]
     fn lists_hash_alike_if_their_values_are_the_same() {
         let list = |values: &[i64]| values.iter().copied().map(Value::from).collect::<ValueList>();
-        let values = Vec::from_iter(0..200);
+        let values: Vec<_> = (0..200).collect();
         let mut grown = Blocks::default();
         for length in 0..values.len() {
             assert_eq!(hash_of(&grown.to_list()), hash_of(&list(&values[..length])), "{length} values");
@@ -320,12 +320,12 @@ mod tests {
     #[test]
     fn copies_of_a_growing_list_share_full_blocks() {
         let mut blocks = Blocks::default();
-        let plain = Vec::from_iter((0..140).map(Value::from));
-        for value in plain[..130].iter() {
+        let plain: Vec<_> = (0..140).map(Value::from).collect();
+        for value in &plain[..130] {
             blocks.push(value.clone());
         }
         let first = blocks.to_list();
-        for value in plain[130..].iter() {
+        for value in &plain[130..] {
             blocks.push(value.clone());
         }
         let second = blocks.to_list();

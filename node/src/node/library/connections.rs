@@ -224,7 +224,7 @@ impl<M: Clone> Connections<M> {
         };
         let broken = self.peers.iter().filter(|(_, connection)| is_broken(connection));
         let broken: Vec<NodeId> = broken.map(|(peer, _)| *peer).collect();
-        for peer in broken.iter() {
+        for peer in &broken {
             self.close(ctx, *peer);
         }
         for (peer, connection) in &mut self.peers {

@@ -250,7 +250,7 @@ mod tests {
     #[test]
     #[expect(clippy::disallowed_types, reason = "libraries use it")]
     fn portable_content_may_change_its_order_when_it_is_parsed() {
-        let set = Portable(std::collections::HashSet::<u32>::from_iter(0..100));
+        let set = Portable((0..100).collect::<std::collections::HashSet<u32>>());
         check_round_trip(&set).unwrap();
         encode_state(&set).unwrap();
     }

@@ -111,7 +111,7 @@ impl RoleLayout {
     /// Returns the members of each role that has any, in ascending order.
     pub fn split_members(&self, members: &Members) -> Vec<Vec<NodeId>> {
         let list = |role: &RoleIds| {
-            Vec::from_iter(role.nodes(members.id_count()).filter(|node| members.contains(*node)))
+            role.nodes(members.id_count()).filter(|node| members.contains(*node)).collect::<Vec<_>>()
         };
         self.0.iter().map(list).filter(|nodes| !nodes.is_empty()).collect()
     }

@@ -36,7 +36,7 @@ impl Hash for JsonBody {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.text.hash(state);
         hash_parts(&self.text, state);
-        for sender in self.sender.iter() {
+        if let Some(sender) = &self.sender {
             sender.hash(state);
         }
     }
@@ -46,7 +46,7 @@ impl Hash for JsonBody {
 fn hash_parts<H: Hasher>(json: &str, state: &mut H) {
     type RawFieldMap<'a> = indexmap::IndexMap<String, &'a RawValue, BuildWordHasher>;
     let mut hash_part = |json: &str| {
-        for value in Value::parse(json).iter() {
+        if let Ok(value) = &Value::parse(json) {
             value.hash(state);
         }
         hash_parts(json, state);

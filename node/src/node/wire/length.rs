@@ -371,7 +371,7 @@ mod tests {
         fn the_length_is_that_of_the_written_body(
             number: i64, shift in 0..64, letters: Vec<char>, bytes: Vec<u8>, flag: bool, node in 0..2_000_u32,
         ) {
-            let text = String::from_iter(&letters);
+            let text: String = letters.iter().collect();
             let value = Value::from_serialize(&(&text, flag)).unwrap();
             let field = (number >> shift, number as u64 >> shift, value, text, letters.first(), bytes, flag, NodeId(node), ());
             assert_exact(Fields { field: &field });

@@ -38,7 +38,7 @@ pub(super) fn list_lines(aim: &Aim<'_>, tasks: &[UsualTask], stream: &mut Stream
     let mut lines = Vec::new();
     let cues = list_acknowledgements(tasks);
     let power_losses = power_loss.into_iter().cycle().take(count_repeats(cues.len()));
-    let outages = Vec::from_iter(kill.into_iter().chain(power_losses));
+    let outages: Vec<_> = kill.into_iter().chain(power_losses).collect();
     for nodes in list_storing_roles(aim, tasks) {
         for cue in &cues {
             lines.extend(
@@ -71,7 +71,7 @@ fn list_storing_roles(aim: &Aim<'_>, tasks: &[UsualTask]) -> Vec<Vec<NodeId>> {
 /// Returns the cue of the response to each type of write, first of those that use a disk.
 /// Without any write, the faults come at once.
 fn list_acknowledgements(tasks: &[UsualTask]) -> Vec<Cue> {
-    let mut tasks = Vec::from_iter(tasks);
+    let mut tasks: Vec<_> = tasks.iter().collect();
     tasks.sort_by_key(|task| !task.steps.iter().any(|(step, _)| step.uses_disk()));
 
     let mut cues = Vec::new();

@@ -60,7 +60,7 @@ pub(super) fn list_pairs(planner: &Planner<'_>) -> Vec<Pair> {
     };
     let mut pairs = Vec::new();
     for (task, usual) in planner.measured.calm.tasks.iter().enumerate() {
-        let steps = Vec::from_iter(usual.steps.iter().map(|(step, _)| *step));
+        let steps: Vec<_> = usual.steps.iter().map(|(step, _)| *step).collect();
         for fault in StepFault::ALL {
             let mut positions = Vec::new();
             // No fault can come between the steps of one position, so the last of them stands for all.

@@ -80,7 +80,9 @@ impl Part {
             let body = fields.get("body");
             match fields["status"].as_u64() {
                 Some(404 | 410) if key.is_some() => (vec![String::new()], None),
-                None | Some(200..300) if body.is_some() => (Vec::from_iter(body.map(to_text)), None),
+                None | Some(200..300) if body.is_some() => {
+                    (body.map(to_text).into_iter().collect::<Vec<_>>(), None)
+                }
                 Some(_) | None => (vec![String::new()], Some(Defect::NoBody(json.to_owned()))),
             }
         };
@@ -101,7 +103,7 @@ impl Part {
 fn to_compared(pages: &[String], check: &Check) -> String {
     let Some(ids) = &check.layout.ids else { return pages.join("\n") };
     let records = pages.iter().flat_map(|page| ids.select_records(page));
-    Vec::from_iter(records.map(|record| to_text(&record))).join("\n")
+    records.map(|record| to_text(&record)).collect::<Vec<_>>().join("\n")
 }
 
 impl Listing {
@@ -239,7 +241,7 @@ impl Listing {
             let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
             let count = |pages: &[String]| {
                 finder.count_listed(
-                    &Vec::from_iter(pages.iter().map(String::as_str)),
+                    &pages.iter().map(String::as_str).collect::<Vec<_>>(),
                     check.layout.ids.as_ref(),
                 )
             };
@@ -276,7 +278,7 @@ impl Listing {
             // less data.
             identity: if is_excess(&lines, &expected) { "too much in the output" } else { "wrong output" },
             wrong_writes: Default::default(),
-            cited: Vec::from_iter(part.read),
+            cited: part.read.into_iter().collect(),
             outlook: Outlook::Open,
         })
     }
@@ -290,7 +292,7 @@ impl Listing {
         let their_text = theirs.to_compared(check);
         let equal_count = our_text.chars().zip(their_text.chars()).take_while(|(a, b)| a == b).count();
         let skipped = equal_count.saturating_sub(CONTEXT_CHARS);
-        let quote = |text: &str| match to_one_line(&String::from_iter(text.chars().skip(skipped))) {
+        let quote = |text: &str| match to_one_line(&text.chars().skip(skipped).collect::<String>()) {
             rest if rest.is_empty() => "nothing".to_owned(),
             rest if skipped > 0 => format!("`... {}`", shorten(&rest)),
             rest => format!("`{}`", shorten(&rest)),
@@ -371,15 +373,14 @@ pub(in crate::process::servers) fn list_responses(
     template: &RequestTemplate,
     history: &[Entry<Body, Body>],
 ) -> Option<Vec<Listing>> {
-    let asked = IndexSet::from_iter(
-        history.iter().filter(|entry| entry.phase == Phase::Final).map(|entry| entry.node),
-    );
+    let asked: IndexSet<_> =
+        history.iter().filter(|entry| entry.phase == Phase::Final).map(|entry| entry.node).collect();
     let served = clients.outcomes.with_serving_nodes(history);
     let kind = shorten(&template.kind());
     let mut listings = Vec::new();
     for node in &asked {
         let parts = find_responses(site, *node, template, history)?;
-        let servers = Vec::from_iter(parts.iter().filter_map(|part| Some(served[part.read?].node)));
+        let servers: Vec<_> = parts.iter().filter_map(|part| Some(served[part.read?].node)).collect();
         let failure = clients.outcomes.last_failures.get(node);
         let mut listing = Listing {
             name: format!("`{kind}`"),

@@ -425,7 +425,7 @@ impl Examiner<'_, '_> {
             },
         };
         if let Answer::Wrong(wrong) = &mut answer {
-            for position in wrong.failure.cited.iter_mut() {
+            for position in &mut wrong.failure.cited {
                 *position = history.positions[*position];
             }
         }
@@ -454,7 +454,7 @@ impl Examiner<'_, '_> {
         ) {
             Ok(doubt) => Answer::Right(doubt),
             Err(failure) => {
-                let outputs = Vec::from_iter(listings.iter().map(Listing::pages));
+                let outputs: Vec<_> = listings.iter().map(Listing::pages).collect();
                 to_wrong_answer(*failure, None, stable_hash(&outputs))
             }
         }
@@ -512,7 +512,7 @@ impl Examiner<'_, '_> {
         results: &[(NodeId, TaskEnd)],
         history: &CheckedHistory,
     ) -> Answer {
-        let output_hash = stable_hash(&Vec::from_iter(results.iter().map(|(_, end)| &end.stdout)));
+        let output_hash = stable_hash(&results.iter().map(|(_, end)| &end.stdout).collect::<Vec<_>>());
         if let Some((host, end)) = results.iter().find(|(_, end)| end.status != 0) {
             let Findings { sentence, cause, cited, is_complete } =
                 parse_findings(check, end, history.entries.len());

@@ -74,7 +74,8 @@ impl Examiner<'_, '_> {
 }
 
 fn list_kinds(writes: &[Write]) -> Vec<String> {
-    let mut kinds = Vec::from_iter(IndexSet::from_iter(writes.iter().map(|write| write.kind.clone())));
+    let mut kinds: Vec<_> =
+        writes.iter().map(|write| write.kind.clone()).collect::<IndexSet<_>>().into_iter().collect();
     kinds.sort();
     kinds
 }

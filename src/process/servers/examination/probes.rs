@@ -110,7 +110,7 @@ impl Examiner<'_, '_> {
             return Ok(());
         }
 
-        probed.stuck_clients = Vec::from_iter(self.find_stuck_client(&probed.ending)?);
+        probed.stuck_clients = self.find_stuck_client(&probed.ending)?.into_iter().collect::<Vec<_>>();
         probed.ending.stuck_clients = probed.stuck_clients.iter().map(|client| client.number).collect();
         Ok(())
     }
@@ -146,11 +146,10 @@ impl Examiner<'_, '_> {
                 return Ok(Vec::new());
             }
 
-            let down = Vec::from_iter(
-                nodes
-                    .iter()
-                    .map(|node| DownServer { node: *node, may_exit: servers.site.role_of(*node).may_exit }),
-            );
+            let down: Vec<_> = nodes
+                .iter()
+                .map(|node| DownServer { node: *node, may_exit: servers.site.role_of(*node).may_exit })
+                .collect();
             let is_only_warning = ending.has_lasting_faults || down.iter().all(|server| server.may_exit);
             if now >= start + if is_only_warning { MIN_PROBE_TIME } else { self.patience.limit } {
                 // A server that is up again after one crash has done all that time allowed.
@@ -229,7 +228,7 @@ impl Examiner<'_, '_> {
     /// `healed_at` is the real end of the stops and actions that have outlasted their faults.
     fn find_faulty_time(&self, healed_at: Time) -> Option<FaultyTime> {
         let past = &self.run.past;
-        let mut periods = Vec::from_iter(past.faults.iter().map(|fault| fault.period(past.storm_end)));
+        let mut periods: Vec<_> = past.faults.iter().map(|fault| fault.period(past.storm_end)).collect();
         if past.has_deviations {
             periods.push((Time::ZERO, past.storm_end));
         }
@@ -347,7 +346,7 @@ impl Examiner<'_, '_> {
         // A program that dies of a duplicate ends the probes, and the history shows that as a failure.
         _ = self.list_passing_checks(Time::ZERO).and_then(|_| {
             let answers = self.begin_requests();
-            for requests in answers.types.iter() {
+            for requests in &answers.types {
                 self.announce(requests);
             }
             plan.requests

@@ -67,7 +67,7 @@ impl Examiner<'_, '_> {
             return Ok(None);
         }
 
-        let nodes = Vec::from_iter(self.servers().clients.list.iter().map(|client| client.node));
+        let nodes: Vec<_> = self.servers().clients.list.iter().map(|client| client.node).collect();
         for (index, node) in nodes.into_iter().enumerate() {
             self.servers().clients.probe_target = Some(ProbeTarget::Client(index));
             let mut stuck = None;

@@ -128,8 +128,8 @@ impl Crashes {
     /// Returns words such as "its server ended 3 times after the faults, and last exited with status 1 at 8
     /// s".
     pub(crate) fn describe_crashes_since(&self, node: NodeId, time: Time) -> Option<String> {
-        let crashes =
-            Vec::from_iter(self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time));
+        let crashes: Vec<_> =
+            self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time).collect();
         let last = crashes.last()?;
         Some(format!(
             "its server ended {} after the faults, and last {} at {}",

@@ -16,7 +16,7 @@ impl Places {
         for output in outputs {
             match parse_json(output) {
                 Some(documents) => {
-                    for json in documents.iter() {
+                    for json in &documents {
                         places.add_json(id, json, "$");
                     }
                 }
@@ -35,7 +35,7 @@ impl Places {
                 self.add_text(id, text, path);
             }
             Json::List(items) => {
-                for item in items.iter() {
+                for item in items {
                     self.add_json(id, item, &format!("{path}[*]"));
                 }
             }

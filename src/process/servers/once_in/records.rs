@@ -39,8 +39,8 @@ pub(super) enum Json {
 impl<'a> IdFinder<'a> {
     pub(in crate::process::servers) fn new(ids: IndexSet<&'a str>) -> IdFinder<'a> {
         let lengths = ids.iter().map(|id| id.len()).collect();
-        let first_chars = BTreeSet::from_iter(ids.iter().filter_map(|id| id.chars().next()));
-        IdFinder { ids, lengths, first_chars: Vec::from_iter(first_chars), skips_links: false }
+        let first_chars: BTreeSet<_> = ids.iter().filter_map(|id| id.chars().next()).collect();
+        IdFinder { ids, lengths, first_chars: first_chars.into_iter().collect(), skips_links: false }
     }
 
     /// Counts the records of several outputs together. With `ids`, each value that it selects is one record.

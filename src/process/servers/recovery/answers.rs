@@ -298,7 +298,7 @@ impl RequestType {
     pub(crate) fn choose_request(&self, node: NodeId, round: usize) -> Body {
         let mut candidates = Vec::new();
         if !self.is_repeatable || self.served.is_empty() {
-            let served = IndexSet::from_iter(self.served.iter().map(|(_, content)| *content));
+            let served: IndexSet<_> = self.served.iter().map(|(_, content)| *content).collect();
             let load = self.attempts.iter().rev().filter(|attempt| attempt.origin == Origin::Load);
             let unserved = load.filter(|attempt| !served.contains(&attempt.content));
             candidates.extend(unserved.take(MIN_SERIES).map(|attempt| &attempt.request));
@@ -324,9 +324,8 @@ impl Answers {
         for attempt in attempts {
             by_name.entry(type_tag(&attempt.request.text)).or_default().push(attempt);
         }
-        let mut types = Vec::from_iter(
-            by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts, healed_at)),
-        );
+        let mut types: Vec<_> =
+            by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts, healed_at)).collect();
         types.sort_by_cached_key(|requests| {
             (!requests.is_repeatable, requests.is_in_load(), requests.name.clone())
         });
@@ -374,7 +373,7 @@ impl Answers {
     /// Returns the nodes that have yet to show that they answer this type.
     pub(crate) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
         let find_last = |node: NodeId| requests.find_decisive(node);
-        let lasts = Vec::from_iter(self.nodes.iter().filter_map(|node| find_last(*node)));
+        let lasts: Vec<_> = self.nodes.iter().filter_map(|node| find_last(*node)).collect();
         // While one node fails, the others must keep showing that there is nothing to wait for, such as a
         // job.
         if requests.is_repeatable

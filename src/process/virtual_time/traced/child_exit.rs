@@ -43,7 +43,7 @@ impl ChildExits {
         let lacks_reason = summary.verdict == Verdict::Unknown && summary.problems.is_empty();
         let last_exit = self.0.last().filter(|_| lacks_reason).cloned();
         self.0.retain(|(exit, _)| !exit.status.success());
-        let exits = if self.0.is_empty() { Vec::from_iter(last_exit) } else { self.0 };
+        let exits = if self.0.is_empty() { last_exit.into_iter().collect::<Vec<_>>() } else { self.0 };
         for (index, (exit, context)) in exits.into_iter().take(MAX_NAMED_EXITS).enumerate() {
             let end = match exit.status.signal() {
                 Some(signal) => format!("was ended by signal {signal}"),

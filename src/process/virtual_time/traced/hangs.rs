@@ -168,7 +168,7 @@ fn find_peer(blocker: &Blocker) -> Option<&Peer> {
 /// Counts waiters by their places: "12 goroutines in execute, 1 in push".
 fn describe_waiters(waiters: &[&Waiter]) -> String {
     let mut counts: IndexMap<&Option<Place>, u64> = IndexMap::default();
-    for waiter in waiters.iter() {
+    for waiter in waiters {
         *counts.entry(&waiter.place).or_default() += 1;
     }
     let noun = match waiters[0].kind {

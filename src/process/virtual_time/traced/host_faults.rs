@@ -128,7 +128,7 @@ impl HostFaults {
             excuses: Excuses::default(),
             pending_step: None,
         };
-        for fault in setup.faults.iter() {
+        for fault in &setup.faults {
             faults.add(fault);
         }
         for deviation in &setup.deviations {

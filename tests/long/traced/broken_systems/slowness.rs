@@ -23,7 +23,7 @@ fn slow_system(behaviour: &str, node_count: u32, load: &str) -> Option<Workspace
 fn a_correct_system_that_is_ten_times_slower_does_not_fail() {
     let mut stream = Key::new(0, "slowness").stream();
     for behaviour in SLOW_BEHAVIOURS {
-        let mut cells = Vec::from_iter(LOADS.iter().flat_map(|load| [1, 2, 3].map(|count| (*load, count))));
+        let mut cells: Vec<_> = LOADS.iter().flat_map(|load| [1, 2, 3].map(|count| (*load, count))).collect();
         for _ in 0..few_or_many(2, cells.len() as u64) {
             let (load, node_count) = cells.swap_remove(stream.below(cells.len() as u64) as usize);
             let Some(workspace) = slow_system(behaviour, node_count, load) else { return };

@@ -69,7 +69,7 @@ fn a_request_fails_only_if_no_attempt_can_have_had_an_effect() {
         ("POST /409", "fail 409"),
     ];
     for (retries, rows) in [(0, &without_retries[..]), (2, &with_retries)] {
-        let send = Vec::from_iter(rows.iter().map(|(request, _)| format!("{request} $ID")));
+        let send: Vec<_> = rows.iter().map(|(request, _)| format!("{request} $ID")).collect();
         // The second check ends the run before its probes.
         let Some(workspace) =
             service(&format!("retries = {retries}\nsend = {send:?}\n{COPY}\nend = 'false'"))

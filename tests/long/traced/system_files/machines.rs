@@ -274,9 +274,9 @@ fn files_in_memory_show_their_space_on_a_full_disk() {
 fn swarms_draw_long_full_disks_and_never_only_an_outage_that_does_not_fit() {
     let mut nemesis = Nemesis::default();
     nemesis.kinds.extend([NemesisKind::LongOutage, NemesisKind::FullDisk]);
-    let runs = Vec::from_iter(
-        (0..30).map(|seed| nemesis.draw(seed, Span::from_secs(10), &Members::all(1), Profile::Ideal)),
-    );
+    let runs: Vec<_> = (0..30)
+        .map(|seed| nemesis.draw(seed, Span::from_secs(10), &Members::all(1), Profile::Ideal))
+        .collect();
     assert!(runs.iter().all(|faults| !faults.is_empty()));
     assert!(runs.iter().filter(|faults| faults[0].lasts > Some(Span::from_secs(5))).count() >= 6);
 }

@@ -39,7 +39,7 @@ fn with_client(script: &str, checks: &str) -> Option<Workspace> {
 /// Writes large.json, with a request of each of these types every 200 ms.
 fn write_scenario(workspace: &Workspace, types: &[&str], faults: Value) {
     let to_operation = |(index, name): (usize, &&str)| json!({"at": format!("{}ms", 200 * index), "node": "disk", "request": {"type": name}});
-    let operations = Vec::from_iter(types.iter().enumerate().map(to_operation));
+    let operations: Vec<_> = types.iter().enumerate().map(to_operation).collect();
     let system = json!({"final_requests": []});
     let scenario = json!({"name": "large", "operations": operations, "faults": faults, "system": system});
     workspace.write("large.json", scenario.to_string());

@@ -93,7 +93,7 @@ fn the_value_of_a_variable_changes_no_time_and_drops_no_event() {
     let traces = ["2345", "1000"].map(|amount| {
         assert_says(&run(&workspace, &format!("run kill.json --env AMOUNT={amount} --trace out")), 0, &[]);
         let trace = workspace.read("out");
-        Vec::from_iter(trace.lines().filter(|line| !line.contains("\"digest\"")).map(str::to_owned))
+        trace.lines().filter(|line| !line.contains("\"digest\"")).map(str::to_owned).collect::<Vec<_>>()
     });
     assert!(traces[0].iter().any(|line| line.contains("X-Amount: ****")));
     assert_eq!(traces[0], traces[1]);

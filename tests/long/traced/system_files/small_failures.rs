@@ -34,7 +34,7 @@ fn shrink_lost_order() -> Option<Workspace> {
         "name": "large",
         "network": {"latency": {"constant": "10ms"}},
         "workload": {"requests": {"time_limit": "5s"}},
-        "operations": Vec::from_iter((1..=20).map(order)),
+        "operations": (1..=20).map(order).collect::<Vec<_>>(),
         "faults": [{"at": "2415ms", "for": "100ms", "fault": {"kill": ["app1"]}}],
     });
     workspace.write("large.json", scenario.to_string());

@@ -129,7 +129,10 @@ fn a_fault_that_outlasts_the_load_is_named_and_a_kill_is_replayed_as_one() {
     assert_says(&run_faults(&workspace, faults), 0, &["faults[1] (kill) should last until 31.00 s"]);
     let replay = run(&workspace, "replay faults.json").stdout;
     let events = replay.lines().filter_map(|line| line.split_whitespace().last());
-    assert_eq!(Vec::from_iter(events.filter(|event| ["crash", "kill"].contains(event))), ["crash", "kill"]);
+    assert_eq!(
+        events.filter(|event| ["crash", "kill"].contains(event)).collect::<Vec<_>>(),
+        ["crash", "kill"]
+    );
 }
 
 #[test]

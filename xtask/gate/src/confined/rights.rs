@@ -52,7 +52,7 @@ pub(super) fn confine_thread(profile: Profile) -> Result<(), Box<dyn Error>> {
         _ = remove_capability_from_bounding_set(capability);
     }
 
-    let mut rules = BTreeMap::from_iter(DENIED_CALLS.iter().map(|call| (*call, Vec::new())));
+    let mut rules: BTreeMap<_, _> = DENIED_CALLS.iter().map(|call| (*call, Vec::new())).collect();
     let differs_from = |persona| SeccompCondition::new(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, persona);
     let conditions = ALLOWED_PERSONAS.into_iter().map(differs_from).collect::<Result<_, _>>()?;
     rules.insert(libc::SYS_personality, vec![SeccompRule::new(conditions)?]);

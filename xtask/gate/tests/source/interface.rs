@@ -109,7 +109,7 @@ fn describe(item: &Item) -> String {
     }
     let traits: BTreeSet<&str> = item.traits.iter().map(String::as_str).collect();
     if !traits.is_empty() {
-        text += &format!(": {}", Vec::from_iter(traits).join(" "));
+        text += &format!(": {}", traits.into_iter().collect::<Vec<_>>().join(" "));
     }
     text
 }

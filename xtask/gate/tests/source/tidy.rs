@@ -120,7 +120,7 @@ fn list_long_literals(code: TokenStream) -> Vec<String> {
 /// Returns whether a line of a comment has a space at which it could end. Tables, headings, indented code,
 /// definitions of links, aligned columns and code spans stay on one line.
 fn can_be_wrapped(text: &str) -> bool {
-    let prose = Vec::from_iter(text.trim().split('`').step_by(2)).join("x");
+    let prose = text.trim().split('`').step_by(2).collect::<Vec<_>>().join("x");
     let is_link = prose.starts_with('[') && prose.contains("]: ");
     let is_verbatim = prose.starts_with(['|', '#']) || text.starts_with("     ") || prose.contains("  ");
     !is_link && !is_verbatim && prose.trim_start_matches(['-', '*', ' ']).contains(' ')

@@ -87,7 +87,7 @@ impl Observer for Counts {
         match event {
             TraceEvent::Deliver(envelope, message) => {
                 let link = (envelope.src.min(envelope.dst), envelope.src.max(envelope.dst));
-                for message in message.as_any().and_then(|any| any.downcast_ref()) {
+                if let Some(message) = message.as_any().and_then(|any| any.downcast_ref()) {
                     self.count(link, message);
                 }
             }

@@ -35,7 +35,7 @@ fn the_rate_is_the_total_over_all_clients() {
 fn intervals_are_uniform_from_0_to_twice_their_mean() {
     let intervals = intervals(&load());
     let mut quarters = [0; 4];
-    for nanos in intervals.iter() {
+    for nanos in &intervals {
         quarters[(nanos / 5_000_000) as usize] += 1;
     }
     assert!(quarters.iter().all(|count| (2_350..2_650).contains(count)), "{quarters:?}");

@@ -69,7 +69,7 @@ impl<const IS_AMBIENT: bool> Node for Gossip<IS_AMBIENT> {
         let first = self.heard_instants.keys().chain(self.heard_times.keys()).next();
         let nonce = number ^ first.map_or(0, |node| u64::from(node.0));
 
-        let peers = Vec::from_iter(ctx.peers());
+        let peers: Vec<_> = ctx.peers().collect();
         let values = self.seen.iter().cloned().collect();
         ctx.send(peers[(number % peers.len() as u64) as usize], Message::Push { values, nonce });
     }
