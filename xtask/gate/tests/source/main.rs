@@ -8,6 +8,7 @@ mod library;
 mod links;
 mod parse;
 mod paths;
+mod plain;
 mod tidy;
 mod wording;
 

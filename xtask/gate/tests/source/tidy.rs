@@ -27,6 +27,13 @@ pub(crate) fn list_files(folder: &str) -> Vec<String> {
     found.iter().map(|path| path.strip_prefix(root()).unwrap().display().to_string()).collect()
 }
 
+/// Returns the paths of all Rust files, except those of released versions, which never change.
+pub(crate) fn list_rust_files() -> Vec<String> {
+    let folders = "src ambient core linux node protocols tests benches examples template xtask".split(' ');
+    let files = folders.flat_map(list_files);
+    files.filter(|file| file.ends_with(".rs") && !file.starts_with("tests/released/")).collect()
+}
+
 /// Returns the text of each file in a folder, by its path.
 pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
     list_files(folder).into_iter().map(|file| (file.clone(), crate::read(&file).unwrap())).collect()
@@ -152,13 +159,10 @@ fn list_wide_comments(source: &str) -> Vec<&str> {
 
 #[test]
 fn comments_are_no_wider_than_code() {
-    let folders = "src ambient core linux node protocols tests benches examples template xtask".split(' ');
     let mut wide = Vec::new();
-    for file in folders.flat_map(list_files) {
-        if file.ends_with(".rs") && !file.starts_with("tests/released/") {
-            let source = crate::read(&file).unwrap();
-            wide.extend(list_wide_comments(&source).iter().map(|line| format!("{file}: {}", line.trim())));
-        }
+    for file in list_rust_files() {
+        let source = crate::read(&file).unwrap();
+        wide.extend(list_wide_comments(&source).iter().map(|line| format!("{file}: {}", line.trim())));
     }
     assert!(wide.is_empty(), "wrap these comments at {MAX_WIDTH} columns:\n{}", wide.join("\n"));
 }
